@@ -82,7 +82,7 @@ const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
 const drills = [
   'test/e2e/compatibility/{data-directories,released-backups,public-api}.test.ts',
-  'test/e2e/{mirror-procedures,restore-procedure,log-cli,live,live-end,metadata-repair}.test.ts',
+  'test/e2e/{mirror-procedures,restore-procedure,log-cli,live,live-end,metadata-repair,rescue}.test.ts',
   'test/e2e/{processes,kill,embedded-log,environment,faults,zero-copy,log-tls,access}.test.ts',
   'test/e2e/{workers,queue-faults,secure,connect,heap,log-examples,beanstalk,s3-proxy}.test.ts',
   'test/e2e/handlers/*.test.ts',

@@ -125,6 +125,7 @@ export class SimDiskPort implements Disk, DiskDesk {
         throw new DiskError('exists', to, `${to} is a directory and not empty`);
       }
       for (const path of [from, to]) this.disk.beforeDestroy?.('rename', path);
+      if (node.kind === 'directory') this.disk.movedDirectories.set(node, { source, target });
       if (source.directory === target.directory) source.directory.rename(source.name, target.name, node);
       else {
         target.directory.link(target.name, node);

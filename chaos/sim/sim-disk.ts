@@ -35,6 +35,11 @@ const CHANGING: ReadonlySet<DiskOperation> = new Set([
   'removeTree',
 ]);
 
+interface Place {
+  readonly directory: SimDirectory;
+  readonly name: string;
+}
+
 export class SimDisk {
   /** Bytes the file system can hold. Infinity: no limit. May be changed at any time. */
   capacityBytes = Number.POSITIVE_INFINITY;
@@ -98,6 +103,9 @@ export class SimDisk {
   /** What was here once; see {@link remember}. */
   #remembered: SimDirectory | null = null;
 
+  /** The last rename of each directory since the last power loss. */
+  readonly movedDirectories = new Map<SimNode, { readonly source: Place; readonly target: Place }>();
+
   constructor(chance: Random) {
     this.chance = chance;
   }
@@ -150,7 +158,18 @@ export class SimDisk {
   losePower(mode: CrashMode): void {
     this.openFiles = 0;
     this.losses += 1;
+    const has = ({ directory, name }: Place, node: SimNode): boolean => directory.durable.get(name) === node;
+    const unsettled = [...this.movedDirectories].filter(
+      ([node, { source, target }]) => has(source, node) && target.directory.entries.get(target.name) === node,
+    );
+    this.movedDirectories.clear();
     this.#root.crash(this.chance, mode, new Set());
+    // No file system gives a directory two names, or drops it in a rename. Either half of the rename shows that it happened.
+    for (const [node, { source, target }] of unsettled) {
+      if (has(source, node) && !has(target, node)) continue;
+      if (has(source, node)) source.directory.damage(source.name, null);
+      target.directory.damage(target.name, node);
+    }
     this.#used = null;
   }
 
@@ -306,7 +325,7 @@ export class SimDisk {
   }
 
   /** The directory that holds `path`, and the name in it. Throws {@link DiskError} `missing`. */
-  parent(path: string): { readonly directory: SimDirectory; readonly name: string } {
+  parent(path: string): Place {
     const names = parts(path);
     const name = names.pop();
     assert(name !== undefined, 'the root has no parent');

@@ -231,3 +231,88 @@ it('a salvaged node that accepts the loss of its metadata quarantines the logs t
   await disaster.cluster.run(1000);
   expect(disaster.quarantined(2)).toContain('<invoice>');
 });
+
+it('below feature level 8, the printed commands finish it', async () => {
+  const disaster = await withStaleNode({ settings: ['feature.level.initial=7'] });
+  disaster.damage(2);
+  disaster.lose(3);
+  expect((await disaster.rescue([1, 2])).message).toBe('/data no longer says which node it belongs to');
+  const withIds = (sources) => sources.map((source, at) => ({ ...source, node: at + 1 }));
+  const { plan } = await disaster.offline([1, 2], (sources) => rescueCluster(withIds(sources), { apply: true }));
+  expect(plan.remainingCommands[0]).toContain('flotilla cluster elect --unclean');
+  await disaster.start(1, 2);
+  await disaster.cluster.run(5000);
+  for (const topic of ['orders', 'invoices'])
+    if (disaster.cluster.record(topic, 0).leader === null)
+      await disaster.cluster.wait(disaster.admin().electLeader(topic, 0, 'unclean'));
+  await disaster.start(3);
+  await expectNothingLost(disaster);
+  expect(disaster.cluster.image().rescue).toBeUndefined();
+});
+
+it('records that were trimmed do not return with a salvaged segment', async () => {
+  const disaster = await Disaster.ofThree();
+  const { cluster } = disaster;
+  await disaster.sendToBoth('kept');
+  for (const topic of Object.keys(MODES)) {
+    const partition = cluster.replica(cluster.record(topic, 0).leader, topic, 0);
+    partition.advanceLogStart(partition.logEnd - 1);
+  }
+  await disaster.stop();
+  disaster.damage(1, 2, 3);
+  await disaster.rescue([1, 2, 3]);
+  await disaster.start(1, 2, 3);
+  await disaster.expectHealthy();
+  for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['kept']);
+});
+
+it('a survivor that dies before it is back is given up only by another rescue', async () => {
+  const disaster = await withStaleNode();
+  disaster.damage(2, 3);
+  await disaster.rescue([1, 2, 3]);
+  await disaster.start(1, 2);
+  await disaster.stop();
+  disaster.lose(3);
+  expect(await disaster.rescue([1, 2])).toMatchObject({ number: 2, lostNodes: [3] });
+  await disaster.start(1, 2, 3);
+  await expectNothingLost(disaster);
+});
+
+it('the metadata of a salvaged directory still counts when the new voter is lost before its start', async () => {
+  const disaster = await withStaleNode();
+  disaster.damage(2, 3);
+  await disaster.rescue([1, 2, 3]);
+  disaster.lose(2);
+  expect((await disaster.rescue([1, 3])).metadata.node).toBe(3);
+  await disaster.start(1, 2, 3);
+  await expectNothingLost(disaster);
+});
+
+it('accepts directories that an earlier rescue has replaced', async () => {
+  const disaster = await Disaster.ofThree();
+  await disaster.stop();
+  const { disk } = disaster.cluster.machine(3);
+  disk.writeBack();
+  const replaced = disk.snapshot();
+  disaster.lose(2, 3);
+  await disaster.rescue([1]);
+  await disaster.start(1, 2, 3);
+  await disaster.sendToBoth('late');
+  await disaster.stop();
+  disaster.lose(2);
+  disk.restore(replaced);
+  expect((await disaster.rescue([1, 3])).metadata).toMatchObject({ node: 1, isForced: true });
+  await disaster.start(1, 2, 3);
+  await disaster.expectHealthy();
+  for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', 'late']);
+});
+
+it('the voters entry of an unstarted recovery does not fill a hole in the newest metadata', async () => {
+  const disaster = await recoveredOnStaleNode();
+  disaster.lose(3);
+  removeTreeAtRest(disaster.cluster.machine(2).disk, '/data/journal');
+  disaster.flip(2, '@metadata', 'ledger');
+  expect((await disaster.rescue([1, 2])).metadata).toMatchObject({ node: 2, missing: [] });
+  await disaster.start(1, 2, 3);
+  await expectNothingLost(disaster);
+});

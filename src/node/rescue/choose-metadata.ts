@@ -6,6 +6,8 @@ import { compareHistories, electable } from './history.ts';
 import { Refusal } from './refusal.ts';
 import type { DirectoryReport } from './report.ts';
 
+type HasMetadata = Pick<DirectoryReport, 'metadata'>;
+
 export interface MetadataChoice {
   readonly newest: DirectoryReport;
   readonly isForced: boolean;
@@ -54,11 +56,12 @@ function newestFirst(left: DirectoryReport, right: DirectoryReport): number {
   );
 }
 
-function isLeftBehind(one: DirectoryReport, { metadata: { forcedQuorum } }: DirectoryReport): boolean {
+function isLeftBehind(one: HasMetadata, { metadata: { forcedQuorum } }: HasMetadata): boolean {
   return forcedQuorum !== null && isBeyond(one.metadata.history, forcedQuorum);
 }
 
-function haveParted(left: DirectoryReport, right: DirectoryReport): boolean {
+/** They are on different sides of a forced quorum. */
+export function haveParted(left: HasMetadata, right: HasMetadata): boolean {
   return isLeftBehind(left, right) || isLeftBehind(right, left);
 }
 

@@ -53,6 +53,19 @@ export async function findDirectories(sources: readonly RescueSource[]): Promise
   return found;
 }
 
+/** A replacement that is committed can only go forward, whichever plan follows. */
+export async function finishReplacements(sources: readonly RescueSource[]): Promise<void> {
+  for (const { ports, directory } of sources) {
+    const workers = await existingWorkers(ports.disk, directory);
+    for (const worker of 'kind' in workers ? [] : [0, ...workers]) {
+      const path = workerDirectory(directory, worker);
+      const replacement = new DirectoryReplacement(ports.disk, path);
+      const committed = await replacement.committed();
+      if (committed !== null) await replacement.finish(decodeInterrupted(ports, path, committed).interrupted.id);
+    }
+  }
+}
+
 export function encodeInterrupted(node: NodeId, plan: RescuePlan): Uint8Array {
   return Buffer.from(JSON.stringify({ node, plan } satisfies InterruptedPlan));
 }

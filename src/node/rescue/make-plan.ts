@@ -227,7 +227,9 @@ function remainingCommands(
         : [],
     ),
     ...(partitions.some(mayLoseRecords)
-      ? ['flotilla group reset GROUP --to latest  # for a group whose offset is beyond the end of a listed partition']
+      ? [
+          'flotilla group seek GROUP --topic TOPIC --partition N --to end  # before new writes, for each offset beyond the end of its partition',
+        ]
       : []),
   ];
 }

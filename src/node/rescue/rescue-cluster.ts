@@ -14,7 +14,8 @@ import { isListening } from '../recover-quorum.ts';
 import { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
 import type { StartRefused } from '../start-node.ts';
 import { applyBySalvage, applyInPlace } from './apply-plan.ts';
-import { findDirectories } from './directories.ts';
+import { haveParted } from './choose-metadata.ts';
+import { findDirectories, finishReplacements } from './directories.ts';
 import type { RescueSource, SurvivorDirectory } from './directories.ts';
 import { inspect, salvagedMetadataOf } from './inspect.ts';
 import type { Inspection } from './inspect.ts';
@@ -22,7 +23,7 @@ import { makePlan } from './make-plan.ts';
 import { withId } from './plan.ts';
 import type { RescuePlan } from './plan.ts';
 import { orRefused, Refusal } from './refusal.ts';
-import type { DirectoryReport, RescueReport } from './report.ts';
+import type { DirectoryReport, MetadataReport, RescueReport } from './report.ts';
 
 export interface ReportOptions {
   /** Copies of other nodes' metadata logs, on the first source's disk. They fill holes in those of the sources. */
@@ -72,6 +73,7 @@ export function rescueCluster(
 
 async function rescue(sources: readonly RescueSource[], options: RescueOptions): Promise<RescueResult> {
   const ports = present(options.ports ?? sources[0]?.ports, 'ports');
+  if (options.apply) await finishReplacements(sources);
   const survivors = await inspectAll(sources);
   const remote = (options.reports ?? []).flatMap(({ directories }) => directories);
   const isRepeatable = remote.length === 0 && options.metadataOf === undefined;
@@ -87,9 +89,7 @@ async function rescue(sources: readonly RescueSource[], options: RescueOptions):
   // The new voter comes first: it may need the metadata of the other directories.
   const isVoter = ({ config }: Survivor): boolean => plan.metadata.isForced && config.node === plan.metadata.node;
   for (const survivor of remaining.toSorted((left, right) => Number(isVoter(right)) - Number(isVoter(left)))) {
-    if (survivor.interrupted !== null)
-      await new DirectoryReplacement(survivor.ports.disk, survivor.config.dataDirectory).finish(plan.id);
-    else if (plannedFor(plan, survivor)?.damage === null) await applyInPlace(plan, survivor);
+    if (plannedFor(plan, survivor)?.damage === null) await applyInPlace(plan, survivor);
     else {
       const metadata = isVoter(survivor) ? await plannedMetadata(plan, survivor, survivors, options) : null;
       await applyBySalvage(plan, survivor, metadata);
@@ -121,14 +121,19 @@ async function reportsOf(survivors: readonly Survivor[], options: ReportOptions)
       const mergedWith = [...survivors.map(({ config }) => config), ...(options.metadataFrom ?? [])].map(
         ({ node }) => node,
       );
-      const merged = salvagedMetadataOf(await mergedMetadata(survivors, options));
+      const merged = salvagedMetadataOf(await mergedMetadata(report, survivors, options));
       reports.push({ ...report, metadata: { ...merged, mergedWith } });
     }
   }
   return reports;
 }
 
-async function mergedMetadata(survivors: readonly Survivor[], options: ReportOptions): Promise<SalvagedMetadata> {
+/** The metadata of `own`, completed from all logs of the same history. */
+async function mergedMetadata(
+  own: DirectoryReport,
+  survivors: readonly Survivor[],
+  options: ReportOptions,
+): Promise<SalvagedMetadata> {
   const { disk } = present(survivors[0], 'a survivor').ports;
   const sources: DamagedDirectory[] = [];
   for (const { ports, inspection } of survivors)
@@ -138,10 +143,16 @@ async function mergedMetadata(survivors: readonly Survivor[], options: ReportOpt
       throw new Refusal(`${directory} has no logs/`, 'correct --metadata-from');
     sources.push(await DamagedDirectory.open(disk, directory));
   }
-  const clusters = new Set<string | null>([null]);
-  for (const source of sources) clusters.add((await SalvagedMetadata.read([source])).image.clusterId);
-  if (clusters.size > 2) throw new Refusal('the directories belong to different clusters', 'pass those of one cluster');
-  return SalvagedMetadata.read(sources);
+  const logs: { readonly source: DamagedDirectory; readonly metadata: MetadataReport }[] = [];
+  for (const source of sources)
+    logs.push({ source, metadata: salvagedMetadataOf(await SalvagedMetadata.read([source])) });
+  if (new Set(logs.flatMap(({ metadata }) => metadata.clusterId ?? [])).size > 1)
+    throw new Refusal('the directories belong to different clusters', 'pass those of one cluster');
+  const related = logs.filter((log) => !haveParted(log, own));
+  return SalvagedMetadata.read(
+    related.map(({ source }) => source),
+    related.map(({ metadata }) => metadata.history.end),
+  );
 }
 
 async function plannedMetadata(
@@ -152,7 +163,7 @@ async function plannedMetadata(
 ): Promise<SalvagedMetadata> {
   const { report, metadataDirectory } = present(inspection, 'an inspection');
   const metadata = await (report.metadata.missing.length > 0
-    ? mergedMetadata(survivors, options)
+    ? mergedMetadata(report, survivors, options)
     : SalvagedMetadata.read([await DamagedDirectory.open(ports.disk, metadataDirectory)]));
   const { history, missing } = salvagedMetadataOf(metadata);
   if (history.end === planned.end && JSON.stringify(missing) === JSON.stringify(planned.missing)) return metadata;
@@ -190,7 +201,7 @@ function interruption({ config, interrupted }: Survivor): Refusal {
   const nodes = interrupted?.survivors.map(({ node }) => node).join(', ');
   return new Refusal(
     `a rescue of ${config.dataDirectory} was interrupted`,
-    `repeat that command first; its survivors were nodes ${nodes}`,
+    `repeat that command with --accept-loss; its survivors were nodes ${nodes}`,
   );
 }
 
@@ -224,7 +235,6 @@ async function refuseWithoutSpace(plan: RescuePlan, survivors: readonly Survivor
   const needed = new Map<Ports['disk'], Map<number, number>>();
   for (const survivor of survivors) {
     const [{ disk }, path] = [survivor.ports, survivor.config.dataDirectory];
-    if (survivor.interrupted !== null) continue;
     // An interrupted copy may still take the space.
     await new DirectoryReplacement(disk, path).clear();
     const devices = needed.get(disk) ?? new Map<number, number>();

@@ -23,11 +23,11 @@ export class SalvagedMetadata {
   /** The term of the snapshot's last record, and where each later term begins. */
   readonly terms: { readonly term: number; readonly start: number }[] = [];
 
-  /** The copies fill each other's holes. Records that were never committed may be included. */
-  static async read(sources: readonly DamagedDirectory[]): Promise<SalvagedMetadata> {
+  /** The copies fill each other's holes. Records that were never committed may be included. `ends` limit the sources' logs. */
+  static async read(sources: readonly DamagedDirectory[], ends: readonly number[] = []): Promise<SalvagedMetadata> {
     const metadata = new SalvagedMetadata();
     const batches: StoredBatch[] = [];
-    for (const source of sources) {
+    for (const [at, source] of sources.entries()) {
       const snapshot = await source.snapshot(METADATA_DIRECTORY);
       const decoded = snapshot && decodeImage(snapshot.state);
       if (decoded?.kind === 'image' && decoded.image.end > metadata.image.end)
@@ -37,7 +37,7 @@ export class SalvagedMetadata {
         METADATA_DIRECTORY,
         (bytes) => (metadata.skippedBytes += bytes),
       ))
-        if (!isHoleMark(batch.bytes)) batches.push(batch);
+        if (!isHoleMark(batch.bytes) && batch.position.base < (ends[at] ?? Infinity)) batches.push(batch);
     }
     if (metadata.image.end > 0) metadata.terms.push({ term: metadata.image.term, start: metadata.image.end - 1 });
     batches.sort(({ position: left }, { position: right }) => left.base - right.base || right.term - left.term);
