@@ -1,5 +1,5 @@
 # From the repository root: docker build -f deploy/docker/Dockerfile -t flotilla:local .
-ARG NODE_IMAGE=node:22-bookworm-slim
+ARG NODE_IMAGE=node:26-bookworm-slim
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /build
@@ -21,7 +21,8 @@ USER 1000:1000
 WORKDIR /var/lib/flotilla
 VOLUME /var/lib/flotilla
 ENV FLOTILLA_DATA_DIR=/var/lib/flotilla/data
-ENV FLOTILLA_HOST=0.0.0.0
+# IPv4 and IPv6, or only IPv4 where the kernel has no IPv6.
+ENV FLOTILLA_HOST=::
 # With FLOTILLA_WORKERS, each further worker uses the next port after each of these.
 EXPOSE 9092 9192 9644
 # With FLOTILLA_PROTOCOLS: AMQP, RocketMQ, RocketMQ gRPC, STOMP, beanstalkd, RabbitMQ's management API, the schema registry.

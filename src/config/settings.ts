@@ -63,7 +63,11 @@ export const SETTINGS = {
     default: null,
     doc: 'Peer addresses of an existing cluster; one is enough. The node joins it and never creates a new cluster.',
   },
-  host: { kind: host, default: '127.0.0.1', doc: 'Address to listen on.' },
+  host: {
+    kind: host,
+    default: '127.0.0.1',
+    doc: 'Address to listen on. `0.0.0.0` means all IPv4 addresses, and `::` all of IPv4 and IPv6.',
+  },
   'kafka.port': { kind: port, default: '9092', doc: 'Port for Kafka clients.' },
   'peer.port': { kind: port, default: '9192', doc: 'Port for traffic between nodes.' },
   'admin.port': { kind: port, default: '9644', doc: 'Port of the admin HTTP server.' },

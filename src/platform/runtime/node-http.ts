@@ -13,7 +13,7 @@ import { acceptorOf } from './socket-security.ts';
 import type { SocketSecurity } from './socket-security.ts';
 import { limitBodyTime, readBody, sendAnswer } from './http-bodies.ts';
 import { HttpConnections } from './http-connections.ts';
-import { formatAddress } from '../ports/index.ts';
+import { remoteOf } from './remote-address.ts';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 
@@ -22,7 +22,7 @@ type Client = Pick<HttpRequest, 'socket' | 'certificateSubject' | 'remote'>;
 function clientOf(socket: Socket, subject: CertificateSubject | null): Client {
   return {
     certificateSubject: subject ?? undefined,
-    remote: formatAddress({ host: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 }),
+    remote: remoteOf(socket),
     socket: {
       get bytesIn() {
         return socket.bytesRead;

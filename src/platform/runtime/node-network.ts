@@ -19,6 +19,7 @@ import type {
 } from '../ports/index.ts';
 import { readDirectly } from './direct-reads.ts';
 import { NameResolver } from './name-resolver.ts';
+import { remoteOf } from './remote-address.ts';
 import { acceptorOf, describeTlsError } from './socket-security.ts';
 import type { SocketAcceptor, SocketSecurity } from './socket-security.ts';
 
@@ -85,7 +86,7 @@ class NodeConnection implements Connection {
     this.#socket = socket;
     this.#received = received;
     this.sink = 'encrypted' in socket ? undefined : { descriptor: () => handleOf(socket)?.fd ?? -1, onClose: null };
-    this.remote = formatAddress({ host: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
+    this.remote = remoteOf(socket);
   }
 
   /** Connects the socket's events to `handler`, for good. */
@@ -316,7 +317,13 @@ const LISTEN_ERRORS: ReadonlyMap<string, ListenErrorKind> = new Map([
   ['ENFILE', 'handles'],
 ]);
 
-/** Rejects with `ListenError`. A connection that cannot be accepted is lost, and the listener lives on. */
+/** How a system without IPv6 refuses the address `::`. */
+const NO_IPV6: ReadonlySet<string> = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'EADDRNOTAVAIL']);
+
+/**
+ * Rejects with `ListenError`. A connection that cannot be accepted is lost, and the listener lives on.
+ * The host `::` means every address of both families, or of IPv4 where the system has no IPv6.
+ */
 export function listenTcp(
   host: string,
   port: number,
@@ -332,10 +339,14 @@ export function listenTcp(
       keepAliveInitialDelay: KEEP_ALIVE_MS,
     });
     server.on('connection', (socket) => acceptor.take(socket));
-    server.once('error', (error) => reject(listenError(error, `${host}:${port}`)));
+    server.once('error', (error) => {
+      if (host === '::' && NO_IPV6.has(codeOf(error)))
+        resolve(listenTcp('0.0.0.0', port, acceptor, warn, pauseOnConnect));
+      else reject(listenError(error, formatAddress({ host, port })));
+    });
     server.listen({ host, port, backlog: BACKLOG }, () => {
       server.removeAllListeners('error');
-      server.on('error', (error) => warn(`accept on ${host}:${port} failed: ${error.message}`));
+      server.on('error', (error) => warn(`accept on ${formatAddress({ host, port })} failed: ${error.message}`));
       const address = server.address();
       resolve({
         port: address !== null && typeof address === 'object' ? address.port : port,

@@ -7,8 +7,9 @@ import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, DEFAULT_CIPHERS } from 'node:tls';
 import type { SecureContextOptions, Server, TLSSocket } from 'node:tls';
-import { formatAddress, isTlsHandshake } from '../ports/index.ts';
+import { isTlsHandshake } from '../ports/index.ts';
 import type { LogSink, TlsPolicy } from '../ports/index.ts';
+import { remoteHost, remoteOf } from './remote-address.ts';
 import type { AcceptSocket, SocketAcceptor } from './socket-security.ts';
 import { describeTlsError } from './socket-security.ts';
 import type { Credentials, ReloadingCredentials } from './tls-credentials.ts';
@@ -161,14 +162,15 @@ export class TlsAcceptor implements SocketAcceptor {
   }
 
   /** One line per address and reason in each window, so that a retrying client cannot fill the log. */
-  #logRefusal({ remoteAddress: host = '', remotePort: port = 0 }: Socket, reason: string): void {
+  #logRefusal(socket: Socket, reason: string): void {
+    const host = remoteHost(socket);
     if (performance.now() - this.#loggedSince > LOG_WINDOW_MS) this.#logged.clear();
     if (this.#logged.size === 0) this.#loggedSince = performance.now();
     if (this.#logged.has(`${host} ${reason}`) || this.#logged.size >= LOG_LINES_MAX) return;
     this.#logged.add(`${host} ${reason}`);
     this.#log.log('warn', 'TLS connection refused', {
       listener: this.#policy.listener,
-      remote: formatAddress({ host, port }),
+      remote: remoteOf(socket),
       reason,
     });
   }

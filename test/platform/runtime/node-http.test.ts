@@ -24,6 +24,15 @@ function ask(port: number, path: string): Promise<{ readonly status: number | un
 }
 
 describe('NodeHttp', () => {
+  it('gives an IPv4 client of a listener on :: its plain address', async () => {
+    listener = await new NodeHttp().listen('::', 0, ({ remote }) => ({
+      status: 200,
+      contentType: 'text/plain',
+      body: remote,
+    }));
+    expect((await ask(listener.port, '/')).body).toMatch(/^127\.0\.0\.1:\d+$/);
+  });
+
   it('loads node:http at the first connection and answers it and the next one', async () => {
     const asked: HttpRequest[] = [];
     listener = await new NodeHttp().listen('127.0.0.1', 0, (request) => {

@@ -1,7 +1,7 @@
 /** The real network keeps the contract over loopback sockets. */
 import { once } from 'node:events';
-import { connect } from 'node:net';
-import { expect, test } from 'vitest';
+import { connect, Server } from 'node:net';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { NodeNetwork } from '../../../src/platform/runtime/node-network.ts';
 import type { Connection, ConnectionHandler } from '../../../src/platform/ports/index.ts';
 import { temporaryRig } from '../../storage/temporary-rig.ts';
@@ -18,6 +18,37 @@ test('an address that is not ours can not be listened at', async () => {
     throw new Error('nobody can have connected');
   });
   await expect(listening).rejects.toMatchObject({ name: 'ListenError', kind: 'unavailable' });
+});
+
+/** Resolves to the address that a listener on `::` sees of an IPv4 client. */
+async function remoteOnAllAddresses(): Promise<string> {
+  const quiet = { onData: () => undefined, onDrain: () => undefined, onClose: () => undefined };
+  const remotes: string[] = [];
+  const listener = await network.listen('::', 0, (connection) => {
+    remotes.push(connection.remote);
+    connection.end();
+    return quiet;
+  });
+  await once(connect(listener.port, '127.0.0.1').resume(), 'close');
+  await listener.close();
+  return remotes.join();
+}
+
+test('an IPv4 client of a listener on :: has its plain address', async () => {
+  expect(await remoteOnAllAddresses()).toMatch(/^127\.0\.0\.1:\d+$/);
+});
+
+test(':: means IPv4 where the kernel has no IPv6, and ::1 is refused there', async () => {
+  const listen = vi.spyOn(Server.prototype, 'listen');
+  onTestFinished(() => listen.mockRestore());
+  function refuse(this: Server): Server {
+    this.emit('error', Object.assign(new Error('address family not supported'), { code: 'EAFNOSUPPORT' }));
+    return this;
+  }
+  listen.mockImplementationOnce(refuse);
+  expect(await remoteOnAllAddresses()).toMatch(/^127\.0\.0\.1:\d+$/);
+  listen.mockImplementationOnce(refuse);
+  await expect(network.listen('::1', 1, vi.fn())).rejects.toMatchObject({ kind: 'unavailable', address: '[::1]:1' });
 });
 
 test('what comes in over all connections is counted once, from the wish on', async () => {
