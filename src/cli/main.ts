@@ -5,7 +5,10 @@
  */
 import { runCli } from './run.ts';
 
+async function main(): Promise<void> {
+  if (process.pid === 1) (await import('./first-process.ts')).actAsFirstProcess();
+  process.exitCode = await runCli(process.argv.slice(2));
+}
+
 // Not awaited at the top: the bundle is a CommonJS module, which starts 10 ms sooner.
-void runCli(process.argv.slice(2)).then((code) => {
-  process.exitCode = code;
-});
+void main();

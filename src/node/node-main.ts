@@ -46,7 +46,7 @@ import {
 import { persistRebalances } from '../coordinators/groups/index.ts';
 import { httpPorts } from './admin-port.ts';
 import { listenRefusal } from './listen-refusal.ts';
-import { CONFIG, DATA, refuse, report, shutdownOnSignals, USAGE } from './node-process.ts';
+import { CONFIG, DATA, exitOnEarlySignals, refuse, report, shutdownOnSignals, USAGE } from './node-process.ts';
 import { realPorts } from './real-ports.ts';
 import type { RealPorts } from './real-ports.ts';
 import { DAMAGE_ADVICE, startNode } from './start-node.ts';
@@ -267,6 +267,7 @@ type StartPath = 'alone' | 'controller' | 'broker' | 'supervisor';
 
 export async function runNode(hooks: NodeHooks = {}): Promise<StartPath> {
   acceptStopRequests();
+  exitOnEarlySignals();
   if (process.argv[2] === WORKER_FLAG) return runWorker(hooks);
   const given = readArguments(process.argv.slice(2));
   const read = await readConfiguration(given);

@@ -23,6 +23,21 @@ export function refuse(exitCode: number, message: string, next: string, real?: R
   process.exit(exitCode);
 }
 
+const START_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
+
+/** The node leads nothing yet, and its recovery can be interrupted at any point. */
+function exitWhileStarting(signal: string): void {
+  // The exit waits for disk operations that are under way. If one hangs, a second signal must end the process.
+  for (const each of START_SIGNALS) process.off(each, exitWhileStarting);
+  process.stderr.write(`flotilla: stopped by ${signal} while starting\n`);
+  process.exit(0);
+}
+
+/** Holds until {@link shutdownOnSignals}. A parent with an IPC channel learns from the signal why its child has ended. */
+export function exitOnEarlySignals(): void {
+  if (process.send === undefined) for (const signal of START_SIGNALS) process.on(signal, exitWhileStarting);
+}
+
 /** Shuts down once, whatever the reason; a second signal of the same kind ends the process at once. */
 export function shutdownOnSignals(real: RealPorts, stay: boolean, alone: () => void, stop: () => Promise<void>): void {
   let stopping = false;
@@ -50,5 +65,7 @@ export function shutdownOnSignals(real: RealPorts, stay: boolean, alone: () => v
   process.on('SIGHUP', () => {
     if (!process.connected && !stopping) shutdown('SIGHUP');
   });
+  // Last, because a pending signal is lost if it has no listener for a moment.
+  for (const signal of START_SIGNALS) process.off(signal, exitWhileStarting);
   if (!stay) process.on('disconnect', () => shutdown('the parent has gone'));
 }

@@ -64,6 +64,16 @@ async function produceSome(cluster: RealCluster, topic: string, count: number): 
   );
 }
 
+it('a node that gets SIGTERM while it starts exits with 0', async () => {
+  const preload =
+    "process.on('newListener', (name) => name === 'SIGTERM' && queueMicrotask(() => process.kill(process.pid)));";
+  const nodeFlags = [`--import=data:text/javascript,${encodeURIComponent(preload)}`];
+  const config = await nodeConfig(1, await temporaryDirectory());
+  const { code, stderr } = await runCommand(['node', '--config', config], { nodeFlags });
+  expect(stderr).toContain('stopped by SIGTERM while starting');
+  expect(code).toBe(0);
+});
+
 describe('a cluster that is stopped in order', () => {
   it('ends with code 0 on SIGTERM, and what it held is there after the next start', async () => {
     const first = await startIn(await temporaryDirectory());

@@ -4,6 +4,8 @@ export { watchDescriptors } from './descriptor-watch.ts';
 export { isFree } from './free-ports.ts';
 export { freePorts, reservePorts } from './port-reservation.ts';
 export { keepHeapRoom, heapGrowingPercent, processHeap } from './heap-growth.ts';
+export { loadLibc } from './libc.ts';
+export type { Libc } from './libc.ts';
 export { NodeClock } from './node-clock.ts';
 export { startNodeHeartbeatThread } from './node-heartbeat-thread.ts';
 export { NodeHost } from './node-host.ts';

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,13 +13,14 @@ import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
 import { within } from '../deadline.ts';
 
 /** The first argument names another installation to check. */
-const FLOTILLA = resolve(process.argv[2] ?? 'dist/bin/flotilla.js');
+export const FLOTILLA = resolve(process.argv[2] ?? 'dist/bin/flotilla.js');
 export const RECORDS = 90;
 export const directory = mkdtempSync(join(tmpdir(), 'flotilla-deploy-'));
 export const read = (path) => readFileSync(join('deploy', path), 'utf8');
 export const ports = (count) => freePorts(count, '127.0.0.1', nodeRandom());
 
-const running = new Set();
+/** Killed at the exit. */
+export const running = new Set();
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL');
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
@@ -70,8 +72,8 @@ export async function eventually(check) {
 export const untilReady = (admin, path = '/readyz') =>
   eventually(async () => assert.equal((await fetch(`http://${admin}${path}`)).status, 200));
 
-export const client = (broker) =>
-  new kafkajs.Kafka({ brokers: [broker], logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 10 } });
+export const client = (broker, options = {}) =>
+  new kafkajs.Kafka({ brokers: [broker], logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 10 }, ...options });
 
 /** Creates a topic with three partitions, spreads records evenly over them and reads them back without committing. */
 export async function roundTrip(kafka, topic, replicationFactor = 3) {
@@ -91,4 +93,21 @@ export async function roundTrip(kafka, topic, replicationFactor = 3) {
   await consumer.run({ autoCommit: false, eachMessage: async ({ message }) => void seen.add(String(message.value)) });
   await eventually(() => assert.equal(seen.size, RECORDS));
   for (const each of [admin, producer, consumer]) await each.disconnect();
+}
+
+let topics = 0;
+
+/** Serves records through one listener, whose clients must be given exactly `addresses`. IPv6 hosts have no brackets. */
+export async function checkListener(addresses) {
+  const [, host, port] = /^(.*):(\d+)$/.exec(addresses[0]);
+  // kafkajs cannot parse an IPv6 address in its bootstrap list, and takes those of the metadata as they are.
+  const socketFactory = ({ onConnect, ...broker }) =>
+    connect(broker.host === 'bootstrap' ? { host, port } : { host: broker.host, port: broker.port }, onConnect);
+  const kafka = client('bootstrap:1', { socketFactory });
+  await roundTrip(kafka, `orders-${(topics += 1)}`);
+  const admin = kafka.admin();
+  await admin.connect();
+  const { brokers } = await admin.describeCluster();
+  assert.deepEqual(new Set(brokers.map((broker) => `${broker.host}:${broker.port}`)), new Set(addresses));
+  await admin.disconnect();
 }
