@@ -7,6 +7,7 @@ import { coreWaitSeconds, throttledSeconds } from './cpu-limit.ts';
 const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id';
 
 export class NodeHost implements Host {
+  readonly nodeVersion = process.versions.node;
   readonly #lastWords: (code: number, reason: string) => void;
   readonly #bootId: string;
 

@@ -22,6 +22,7 @@ import { cpuUse } from './cpu-check.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
 import { rackProblems } from './rack-checks.ts';
+import { describeRuntime } from './runtime-check.ts';
 import { timeoutAdvice } from './link-checks.ts';
 
 export interface Measurements {
@@ -61,6 +62,12 @@ function listed(names: readonly string[]): string {
     names.slice(0, NAMES_SHOWN).join(', ') +
     (names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '')
   );
+}
+
+/** Never a warning: `doctor --strict` must not begin to fail on a date. */
+function runtime({ options }: ObservedNode): readonly Result[] {
+  const { host, clock } = options.ports;
+  return host.nodeVersion === undefined ? [] : [passed(describeRuntime(host.nodeVersion, clock.wallNow()))];
 }
 
 function fsync(disk: DiskSample): Result {
@@ -414,6 +421,7 @@ export function checkNode(
     cpu: cpuUse(node.load.lastMinute()),
     'disk-space': [diskSpace(node, disk), ...queueSpace(node), ...repairSpace(unrepairable)],
     'file-limit': [fileLimit(node, descriptorLimit)],
+    runtime: runtime(node),
     peers: orPassed(peers(node), 'connected to all other nodes'),
     links: links(node),
     settings: orPassed(

@@ -1,0 +1,12 @@
+/** What `flotilla doctor` says of a node's Node.js. */
+import { expect, it } from 'vitest';
+import { describeRuntime } from '../../../src/protocols/http/inspection/runtime-check.ts';
+
+it('mentions the end of life from the day after it', () => {
+  expect(describeRuntime('22.22.0', Date.parse('2027-04-30T23:00Z'))).toBe('Node.js 22.22.0');
+  expect(describeRuntime('22.22.0', Date.parse('2027-05-01'))).toContain('reached its end of life on 2027-04-30');
+});
+
+it('says nothing of a release line that it does not know', () => {
+  expect(describeRuntime('40.0.0', Date.parse('2050-01-01'))).toBe('Node.js 40.0.0');
+});
