@@ -184,6 +184,13 @@ describe('documents', () => {
     expect(rowsUnder(read(page), header)).toEqual(rows);
   });
 
+  it('docs/operate/monitoring.md lists the critical alerts as critical', () => {
+    const rules = read('deploy/monitoring/alerts.yaml').split('- alert: ').slice(1);
+    const critical = rules.filter((rule) => rule.includes('severity: critical')).map((rule) => rule.split('\n')[0]);
+    const rows = rowsUnder(read('docs/operate/monitoring.md'), '| alert | condition | for | action |');
+    expect(new Set(rows.join().match(/Flotilla\w+/g))).toEqual(new Set(critical));
+  });
+
   it('docs/operate/monitoring.md lists every metric', () => {
     const source = ['node-metrics', 'node-sizes', 'integrity-view', 'autopilot-view', 'link-view', 'load-metrics'].map(
       (name) => read(`src/protocols/http/${name}.ts`),
