@@ -13,6 +13,11 @@ function npm(cwd, ...args) {
   return execFileSync(process.execPath, words, { cwd, encoding: 'utf8', maxBuffer: 1 << 26, stdio: 'pipe' });
 }
 
+/** npm 11 prints a list of packages, and npm 12 an object with their names as keys. */
+function npmPack(cwd, ...args) {
+  return Object.values(JSON.parse(npm(cwd, 'pack', '--json', ...args)))[0];
+}
+
 function editManifest(folder, edit) {
   const file = join(folder, 'package.json');
   const manifest = JSON.parse(readFileSync(file, 'utf8'));
@@ -32,7 +37,7 @@ function dropOtherPlatforms(modules, names) {
 }
 
 function pack(stage, { os = process.platform, cpu = process.arch, libc, 'pack-destination': destination = '.' }) {
-  const [{ files }] = JSON.parse(npm(root, 'pack', '--dry-run', '--json'));
+  const { files } = npmPack(root, '--dry-run');
   for (const { path } of [...files, { path: 'package-lock.json' }]) cpSync(join(root, path), join(stage, path));
   editManifest(stage, () => ({ scripts: {} }));
   // npm can detect the C library only on Linux.
@@ -41,7 +46,7 @@ function pack(stage, { os = process.platform, cpu = process.arch, libc, 'pack-de
   const names = Object.keys(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).dependencies);
   dropOtherPlatforms(join(stage, 'node_modules'), names);
   editManifest(stage, () => ({ bundleDependencies: names }));
-  const [{ filename, version }] = JSON.parse(npm(stage, 'pack', '--json'));
+  const { filename, version } = npmPack(stage);
   const target = resolve(destination, `flotilla-offline-${version}-${os}-${cpu}${libc ? `-${libc}` : ''}.tgz`);
   cpSync(join(stage, filename), target);
   return target;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { PROTOCOL_NAMES, PROTOCOLS } from '../../src/config/protocols.ts';
 import type { ProtocolName } from '../../src/config/protocols.ts';
 import { nodeRandom, reservePorts } from '../../src/platform/runtime/index.ts';
-import { flotillaProgram, LOG_LENGTH_MAX, settingFlags } from './node-program.ts';
+import { clusterEnvironment, flotillaProgram, LOG_LENGTH_MAX, settingFlags } from './node-program.ts';
 import type { NodeSettings } from './node-program.ts';
 
 export interface StartNodeOptions {
@@ -31,7 +31,7 @@ export class RealNodeProcess {
   constructor({ settings = {}, program = flotillaProgram(), args = ['node'], env = process.env }: StartNodeOptions) {
     const child = spawn(process.execPath, [program, ...args, ...settingFlags(settings)], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { ...env, NODE_OPTIONS: undefined },
+      env: clusterEnvironment(env),
     });
     this.#child = child;
     const append = (text: string): void => void (this.#log = (this.#log + text).slice(-LOG_LENGTH_MAX));

@@ -22,6 +22,17 @@ export function flotillaProgram(): string {
 /** Node settings, as in a configuration file: `{ flush: 'os' }`. */
 export type NodeSettings = Readonly<Record<string, string | number | boolean>>;
 
+const PNP_OPTION =
+  /--(?:require|import|(?:experimental-)?loader)[ =](?:"[^"]*\.pnp\.[\w.]+"|[^\s"]*\.pnp\.[\w.]+(?!\S))/g;
+
+/**
+ * The environment for a cluster's processes. The test's NODE_OPTIONS are not for them: a debugger that waits in every process would
+ * keep the nodes from starting. Only Yarn's Plug'n'Play hooks stay, without which Node finds no package.
+ */
+export function clusterEnvironment(env: Readonly<NodeJS.ProcessEnv>): NodeJS.ProcessEnv {
+  return { ...env, NODE_OPTIONS: env['NODE_OPTIONS']?.match(PNP_OPTION)?.join(' ') };
+}
+
 /** How much of a process's output is kept. */
 export const LOG_LENGTH_MAX = 1 << 20;
 

@@ -19,7 +19,7 @@ import { processExists, requestStop } from '../../src/platform/runtime/index.ts'
 import type { CrashMode } from '../sim/index.ts';
 import type { ClusterState, EncodedRecord } from './controller/fault-controller.ts';
 import type { FaultProtocol } from './controller/request-actions.ts';
-import { flotillaProgram, LOG_LENGTH_MAX, settingFlags } from './node-program.ts';
+import { clusterEnvironment, flotillaProgram, LOG_LENGTH_MAX, settingFlags } from './node-program.ts';
 import type { NodeSettings } from './node-program.ts';
 
 export interface StartRealClusterOptions {
@@ -130,8 +130,7 @@ export async function startRealCluster(options: StartRealClusterOptions = {}): P
   const defaults = isNew && options.program === undefined ? { 'autopilot.initial': 'repair' } : {};
   const up = spawn(process.execPath, [program, ...args, ...settingFlags({ ...defaults, ...settings })], {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    // They are for the test: a debugger that waits in every process would keep the nodes from starting.
-    env: { ...process.env, NODE_OPTIONS: undefined },
+    env: clusterEnvironment(process.env),
     // Windows would kill `up` with this process, before it has removed the data.
     detached: process.platform === 'win32',
   });

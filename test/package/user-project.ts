@@ -55,7 +55,9 @@ export interface Packed {
 }
 
 export async function pack(source: string, scratch: string): Promise<Packed> {
-  const [{ filename, files }] = JSON.parse(await npm(source, 'pack', '--json', '--pack-destination', scratch));
+  const printed = await npm(source, 'pack', '--json', '--pack-destination', scratch);
+  // A list up to npm 11, and an object from 12 on.
+  const [{ filename, files }] = Object.values(JSON.parse(printed));
   return { tarball: join(scratch, filename), files };
 }
 

@@ -50,7 +50,7 @@ const relay = (): void => void process.stdout.write(readFileSync(reader));
 const child = spawn(usesWine ? 'wine' : node, usesWine ? [node, ...args] : args, {
   cwd: folder,
   stdio: ['ignore', output, output],
-  env: { ...process.env, ...(usesWine && { WINEDEBUG: '-all', LC_ALL: 'C.UTF-8' }) },
+  env: { ...process.env, PLATFORM_CHECKOUT: process.cwd(), ...(usesWine && { WINEDEBUG: '-all', LC_ALL: 'C.UTF-8' }) },
 });
 const relaying = setInterval(relay, 200);
 await once(child, 'exit');

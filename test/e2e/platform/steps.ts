@@ -4,10 +4,15 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import { CLUSTER_STEPS } from './cluster-steps.ts';
 import { LIBRARY_STEPS } from './library-steps.ts';
-import { FAST_CHECK, node, npmScript } from './project.ts';
+import { INSTALL_STEPS } from './install-steps.ts';
+import { FAST_CHECK, IS_WINDOWS, node, npmScript } from './project.ts';
 
 const PROJECT = 'my projé #1';
-const STEPS: Readonly<Record<string, () => Promise<void> | void>> = { ...CLUSTER_STEPS, ...LIBRARY_STEPS };
+const STEPS: Readonly<Record<string, () => Promise<void> | void>> = {
+  ...CLUSTER_STEPS,
+  ...LIBRARY_STEPS,
+  ...(!IS_WINDOWS && INSTALL_STEPS),
+};
 const [tarball, ...only] = process.argv.slice(2);
 
 function enterProject(): void {
