@@ -2,6 +2,8 @@
 export { World, SimulationError } from './world.ts';
 export type { RunLimits, WorldOptions } from './world.ts';
 export { BlockingProcess } from './blocking-process.ts';
+export { clockReadings, EventLoop } from './event-loop.ts';
+export type { WorkMeter } from './event-loop.ts';
 export { Machine } from './machine.ts';
 export type { Exit } from './machine.ts';
 export { SimNetwork } from './sim-network.ts';

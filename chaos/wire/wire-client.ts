@@ -13,6 +13,7 @@ export abstract class WireClient {
   protected isReading = true;
   onClose: () => void = () => undefined;
   #connection: Connection | null = null;
+  #corked: Uint8Array[] | null = null;
   #connecting: { cancel(): void } | null = null;
   readonly #open = new Set<(error: ConnectionClosed) => void>();
 
@@ -33,7 +34,13 @@ export abstract class WireClient {
   }
 
   write(...buffers: readonly Uint8Array[]): void {
-    this.#connection?.write(buffers);
+    if (this.#corked === null) this.#connection?.write(buffers);
+    else this.#corked.push(...buffers);
+  }
+
+  /** What is written from now on leaves in one piece at {@link end}. */
+  cork(): void {
+    this.#corked ??= [];
   }
 
   setReading(isReading: boolean): void {
@@ -44,6 +51,7 @@ export abstract class WireClient {
 
   /** Sends what was written, then closes. */
   end(): void {
+    if (this.#corked !== null) this.#connection?.write(this.#corked.splice(0));
     this.#connection?.end();
     this.abandon('local');
   }

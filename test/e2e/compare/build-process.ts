@@ -1,10 +1,11 @@
 /** Runs programs on one build, in a process of its own, so that a crash or a hang is a result like any other. */
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { V8_FLAGS } from '../../../chaos/sim/v8-flags.ts';
+import { instrument } from '../../simulation/matrix/instrument.ts';
 import { programOf } from '../compatibility/builds.ts';
 import type { Observation } from './judge.ts';
 import type { Run } from './programs.ts';
@@ -15,7 +16,7 @@ const RUN_MS_MAX = 300_000;
 const productOf = (directory: string): string => `
   export { SimCluster } from './chaos/cluster/index.ts';
   export { serveHttp } from './chaos/wire/http-server.ts';
-  export { KafkaClient, openClient } from './src/client/index.ts';
+  export { AdminClient, KafkaClient, openClient } from './src/client/index.ts';
   export { nodeConfig, readSettings } from './src/config/index.ts';
   export const program = ${JSON.stringify(programOf(directory))};`;
 
@@ -40,7 +41,8 @@ export class BuildProcess {
       packages: 'external',
     } as const;
     const stdin = { contents: productOf(directory), resolveDir: directory };
-    await build({ ...options, stdin, outfile: join(scratch, 'build/product.mjs') });
+    const { outputFiles } = await build({ ...options, stdin, absWorkingDir: directory, write: false });
+    writeFileSync(join(scratch, 'build/product.mjs'), instrument(outputFiles[0].text));
     await build({ ...options, entryPoints: ['test/e2e/compare/runner.ts'], outfile: join(scratch, 'runner.mjs') });
     return new BuildProcess(scratch);
   }

@@ -24,6 +24,12 @@ export const INTENDED_CHANGES: readonly IntendedChange[] = [
         program.lifecycle === 'killed' ||
         (program.lifecycle === 'deployed' && program.protocol !== 'worker' && program.jobMs > program.periodMs)),
   },
+  {
+    upgradeNote: 'node no longer refuses the sends of connected clients, so they wait longer',
+    measures: ['doneMs'],
+    // A producer that was refused connected again, and so went ahead of those that had waited.
+    appliesTo: (program) => program.kind === 'stream' && program.neighbours > 0 && program.timeoutMs < 30_000,
+  },
 ];
 
 export const upgradeNotesOf = (build: string): string => readFileSync(join(build, 'docs/operate/upgrades.md'), 'utf8');

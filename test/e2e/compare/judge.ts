@@ -16,6 +16,8 @@ export const MEASURES = {
   failed: { meaning: 'the program failed or hung', slack: 0 },
   refused: { meaning: 'sends that were refused', slack: 0 },
   removed: { meaning: 'healthy jobs that were dead-lettered, buried or dropped', slack: 0 },
+  lost: { meaning: 'records that were stored and not read, or last requests of a worker that had no effect', slack: 0 },
+  reordered: { meaning: 'sends that a later one of their client overtook', slack: 0 },
   errors: { meaning: 'errors that the application was told of', slack: 0 },
   unfinished: { meaning: 'jobs or records that were left at the time limit', slack: 0 },
   repeats: { meaning: 'deliveries of jobs that had succeeded', slack: 5 },
@@ -28,6 +30,13 @@ export const MEASURES = {
   doneMs: { meaning: 'time until the last job was done', slack: 2000 },
   // Compaction looks for work every 15 s, and a writer may just miss that.
   writtenMs: { meaning: 'time until the last record was written', slack: 30_000 },
+  stallMs: { meaning: 'longest time in which a busy neighbour stored nothing', slack: 1000 },
+  neighboursRefused: { meaning: 'batches of busy neighbours that were refused', slack: 0 },
+  neighboursStored: { meaning: 'batches that busy neighbours stored', slack: 100, moreIsBetter: true },
+  clientBytes: { meaning: 'bytes between the clients and the nodes', slack: 50_000 },
+  peerBytes: { meaning: 'bytes between the nodes', slack: 200_000 },
+  clientVisits: { meaning: 'calls and loop rounds in flotilla/client', slack: 100_000 },
+  copies: { meaning: 'fewest in-sync replicas of a partition at the end', slack: 0, factor: 1, moreIsBetter: true },
   status: { meaning: 'cluster status at the end (0 healthy, 1 degraded, 2 unavailable)', slack: 0, factor: 1 },
 } as const satisfies Record<string, Measure>;
 
@@ -42,6 +51,9 @@ const GROWING_WITH_WORK: readonly MeasureName[] = [
   'placesLost',
   'waitMs',
   'doneMs',
+  'clientBytes',
+  'peerBytes',
+  'clientVisits',
 ];
 const MORE_WORK = 1.5;
 

@@ -1,26 +1,8 @@
 /** Generates what applications do with a queue. Every field is drawn by itself, and `plannedProgram` removes what cannot go together. */
 import fc from 'fast-check';
-
-/** Repeat a value to draw it more often. */
-const oneOf = <const Value>(...values: Value[]): fc.Arbitrary<Value> => fc.constantFrom(...values);
-/** One of `values` in one case out of `odds`, and otherwise null. */
-const rarely = <const Value>(odds: number, ...values: Value[]): fc.Arbitrary<Value | null> =>
-  fc.oneof({ weight: odds - 1, arbitrary: fc.constant(null) }, { weight: 1, arbitrary: oneOf(...values) });
-
-/** Lines of a configuration file that several clusters share. */
-export const anySettings = fc.subarray(
-  [
-    'flush=os',
-    'num.partitions=3',
-    'memory.budget.bytes=268435456',
-    'log.retention.ms=86400000',
-    'offsets.topic.replication.factor=3',
-    'transaction.state.log.replication.factor=3',
-    'transaction.state.log.min.isr=2',
-    'auto.create.topics.enable=false',
-  ],
-  { maxLength: 1 },
-);
+import type { Conditions } from './conditions.ts';
+import { anySettings, oneOf, rarely } from './draws.ts';
+import type { Drawn } from './draws.ts';
 
 const FIELDS = {
   kind: oneOf('queue'),
@@ -83,9 +65,7 @@ const FIELDS = {
   unsubscribes: fc.boolean(),
 };
 
-export type QueueProgram = {
-  [Name in keyof typeof FIELDS]: (typeof FIELDS)[Name] extends fc.Arbitrary<infer Value> ? Value : never;
-};
+export type QueueProgram = { [Name in keyof typeof FIELDS]: Drawn<(typeof FIELDS)[Name]> } & Conditions;
 
 const pushing = oneOf('worker', 'worker', 'amqp', 'amqp', 'stomp', 'openwire');
 const mostlyPushing = fc.oneof(pushing, pushing, FIELDS.protocol);
@@ -195,6 +175,7 @@ export function plannedProgram(drawn: QueueProgram): QueueProgram {
       delays: null,
       diskMiB: null,
     });
+  if (program.diskMiB !== null) Object.assign(program, { diskUsedPercent: null, neighbours: 0 });
   const limits = [
     program.jobs > OBSERVED_JOBS ? Infinity : Math.ceil((placesOf(program) * WORK_MS_MAX) / program.jobMs),
     lifecycle === 'recycled' ? program.recycleAfter * RECYCLES_MAX : Infinity,

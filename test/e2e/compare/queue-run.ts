@@ -110,6 +110,7 @@ async function play(site: Site, program: QueueProgram): Promise<Observation> {
         });
 
   if (traffic === 'backlog') await sendAll(application, sender);
+  void site.disturb();
   for (let slot = 0; slot < program.consumers; slot += 1) void supervise(application, slot);
   if (traffic !== 'backlog') await site.sleep(START_MS).then(() => sendAll(application, sender));
 
@@ -127,15 +128,14 @@ async function play(site: Site, program: QueueProgram): Promise<Observation> {
   const measures = { ...tally.measures(waiting) };
   if (!keepsKeyOrder(program)) delete measures.outOfOrder;
   if (!sharesWork(program)) delete measures.idleConsumers;
-  const { status, reasons } = await site.status();
   const kept = jobs.length - (measures.refused ?? 0) - (measures.removed ?? 0);
-  return { measures: { ...measures, status }, kept, notes: [tally.shares(), ...reasons, ...tally.notes] };
+  return site.finish({ measures, kept, notes: [tally.shares(), ...tally.notes] });
 }
 
 export async function runQueueProgram(product: Product, program: QueueProgram, seed: number): Promise<Observation> {
   const { nodes, diskMiB, protocol } = program;
   const disk = diskMiB === null ? { settings: [] } : smallDisk(diskMiB, 4, 1);
   const settings = [...program.settings, ...disk.settings, ...(WIRE_LINKS[protocol]?.settings ?? [])];
-  const site = await Site.start(product, seed, { ...disk, nodes, settings });
+  const site = await Site.start(product, seed, { ...disk, nodes, settings, conditions: program });
   return site.cluster.wait(play(site, program), timeLimitOf(program) + program.jobs * SEND_MS);
 }

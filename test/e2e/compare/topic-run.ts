@@ -1,8 +1,9 @@
 /** Generates and runs programs that write more to a topic than the disk holds, and rely on compaction or retention to make room. */
 import fc from 'fast-check';
 import { seededRandom } from '../../../raft/index.ts';
+import { anySettings } from './draws.ts';
+import type { Drawn } from './draws.ts';
 import type { Observation } from './judge.ts';
-import { anySettings } from './queue-programs.ts';
 import { Site } from './site.ts';
 import type { Product } from './site.ts';
 
@@ -28,7 +29,7 @@ export const anyTopicProgram = fc.record({
   pauseMs: fc.constantFrom(50, 50, 200, 1000),
 });
 
-export type TopicProgram = typeof anyTopicProgram extends fc.Arbitrary<infer Value> ? Value : never;
+export type TopicProgram = Drawn<typeof anyTopicProgram>;
 
 /** A disk with the settings that an operator would scale down for it. */
 export function smallDisk(
@@ -69,8 +70,7 @@ async function play(
   }
   const doneMs = site.now() - began;
   await site.sleep(SETTLE_MS);
-  const { status, reasons } = await site.status();
-  return { measures: { unfinished, writtenMs: doneMs, status }, notes: [...reasons, ...notes] };
+  return site.finish({ measures: { unfinished, writtenMs: doneMs }, notes: [...notes] });
 }
 
 export async function runTopicProgram(product: Product, program: TopicProgram, seed: number): Promise<Observation> {

@@ -60,14 +60,17 @@ export function instrument(bundle: string): string {
       if (scan !== null) wrap = [scan[0], ` ${scan[1]}(${id},`, ')'];
     }
     if (wrap !== null) wraps.set(wrap[0], wrap);
-    for (const child of Object.values<typeof node>(node).flat()) {
-      if (typeof child?.type !== 'string') continue;
-      const [, before = '', after = ''] = wraps.get(child) ?? [];
-      if (before !== '') insertions.push([child.start, before]);
-      const staysInChain = isInChain && (child === node.callee || child === node.object);
-      visit(child, node, id, node.type === 'ChainExpression' || staysInChain);
-      if (after !== '') insertions.push([child.end, after]);
-    }
+    for (const field in node) visitChild(node[field], node, id, isInChain);
+  }
+
+  function visitChild(child, node, id: number, isInChain: boolean): void {
+    if (Array.isArray(child)) return child.forEach((each) => visitChild(each, node, id, isInChain));
+    if (typeof child?.type !== 'string') return;
+    const wrap = wraps.get(child);
+    if (wrap !== undefined) insertions.push([child.start, wrap[1]]);
+    const staysInChain = isInChain && (child === node.callee || child === node.object);
+    visit(child, node, id, node.type === 'ChainExpression' || staysInChain);
+    if (wrap !== undefined) insertions.push([child.end, wrap[2]]);
   }
 
   visit(parseAst(bundle), null, -1, false);

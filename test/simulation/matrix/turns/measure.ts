@@ -1,11 +1,11 @@
 /** Measures and prints how long each operation holds up a node's other work. It runs in the instrumented bundle that `program.ts` makes. */
 import { checkWords, chosen, WORDS } from '../choice.ts';
 import { grownFunctions } from '../visits.ts';
-import { VISITS_PER_MS } from './event-loop.ts';
 import { SCENES } from './scenes.ts';
 import type { Scene } from './scenes.ts';
 import { Site } from './site.ts';
 import type { Delays } from './site.ts';
+import { VISITS_PER_MS } from './turn-meter.ts';
 
 const GROWTH_MAX = 2;
 /** An operation that fits into a slice at size N may fill some at 10 N. */

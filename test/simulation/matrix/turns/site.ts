@@ -1,5 +1,6 @@
 /** One simulated node with every protocol, and its clients. One of them is quiet: it passes a job at a time through a tube of its own. */
 import { SimCluster } from '../../../../chaos/cluster/index.ts';
+import { EventLoop } from '../../../../chaos/sim/index.ts';
 import { AmqpClient } from '../../../../chaos/wire/amqp-client.ts';
 import { BeanstalkClient, HTTP_PORT, HttpClient, putCommand, serveHttp } from '../../../../chaos/wire/index.ts';
 import type { WireClient } from '../../../../chaos/wire/index.ts';
@@ -8,7 +9,7 @@ import { AdminClient } from '../../../../src/client/index.ts';
 import type { KafkaClient } from '../../../../src/client/index.ts';
 import type { Ports } from '../../../../src/platform/ports/index.ts';
 import { byFunction } from '../visits.ts';
-import { EventLoop } from './event-loop.ts';
+import { TurnMeter } from './turn-meter.ts';
 
 const SETTINGS = [
   'protocols=amqp,beanstalk,openwire,rocketmq,stomp,rabbitmq-management',
@@ -34,6 +35,7 @@ export class Site {
   readonly ports: Ports = this.cluster.clientPorts('users');
   #clients = 0;
   readonly admin = new AdminClient(this.kafka());
+  readonly #meter = new TurnMeter();
   #loop: EventLoop;
   #quiet: BeanstalkClient;
 
@@ -99,13 +101,13 @@ export class Site {
   /** From the first call on, the node's work takes time. */
   async measure(operation: () => Promise<unknown>): Promise<Delays> {
     const { cluster } = this;
-    const loop = (this.#loop ??= await EventLoop.install(cluster.world, cluster.machine(1)));
-    loop.reset();
+    const loop = (this.#loop ??= await EventLoop.install(cluster.world, cluster.machine(1), this.#meter));
+    this.#meter.reset();
     let [isDone, wait] = [false, 0];
     const beQuiet = async (): Promise<void> => {
       for (; !isDone; await this.sleep(QUIET_PAUSE_MS)) {
-        let sentAt = loop.visits;
-        await this.#passJob(() => ([wait, sentAt] = [Math.max(wait, loop.visits - sentAt), loop.visits]));
+        let sentAt = loop.units;
+        await this.#passJob(() => ([wait, sentAt] = [Math.max(wait, loop.units - sentAt), loop.units]));
       }
     };
     const operate = async (): Promise<void> => {
@@ -114,7 +116,8 @@ export class Site {
       isDone = true;
     };
     await cluster.wait(Promise.all([beQuiet(), operate()]), 120_000);
-    return { turn: loop.longestTurn.visits, wait, byFunction: byFunction(loop.longestTurn.counts) };
+    const { visits, counts } = this.#meter.longestTurn;
+    return { turn: visits, wait, byFunction: byFunction(counts) };
   }
 
   async #passJob(onResponse: () => void): Promise<void> {
