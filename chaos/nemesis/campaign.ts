@@ -21,6 +21,7 @@ import { acceptLosses, Stage, startUpgrader, startWorkload } from '../workload/i
 import { endAdapters } from './adapter-endings.ts';
 import { endBeyond, watchDeclared } from './beyond.ts';
 import { Budget } from './budget.ts';
+import { busyNode } from './busy-node.ts';
 import { comesBackWithout, drawDead, SLOW_SYNC_MS } from './comeback.ts';
 import { failureOf } from './failure.ts';
 import type { Failure } from './failure.ts';
@@ -244,10 +245,12 @@ async function finishSlowStarts({ cluster }: Stage, { decisions }: Schedule): Pr
 /** They follow the final checks, because their restarts would hide what the storms have left behind. */
 async function runEpilogues(stage: Stage, shape: CampaignShape, budget: Budget, draw: Random): Promise<void> {
   const random = draw.fork('epilogues');
-  if (shape.nodes < 3 || shape.workers !== undefined || shape.adapters) return;
-  stage.pace = null;
-  if (shape.unequalLinks === true) await unequalLinks(stage, random.fork('unequal links'));
-  if (shape.quietOutage === true) await quietOutage(stage, random.fork('quiet outage'), budget.isFlushed());
+  if (shape.nodes >= 3 && shape.workers === undefined && !shape.adapters) {
+    stage.pace = null;
+    if (shape.unequalLinks === true) await unequalLinks(stage, random.fork('unequal links'));
+    if (shape.quietOutage === true) await quietOutage(stage, random.fork('quiet outage'), budget.isFlushed());
+  }
+  if (shape.busyNode === true) await busyNode(stage, shape, random.fork('busy node'));
 }
 
 function mayLoseMetadata({ profile, nodes, voters, faults }: CampaignShape): boolean {

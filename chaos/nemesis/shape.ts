@@ -69,6 +69,8 @@ export interface CampaignShape {
   readonly quietOutage?: boolean;
   /** After the final checks: a distant node under writes that never pause. Needs three nodes, and neither workers nor adapters. */
   readonly unequalLinks?: boolean;
+  /** After the final checks: a saturated node whose work takes time, pauses, and clients that send and leave. */
+  readonly busyNode?: boolean;
 }
 
 /** What is not to be drawn. */
@@ -319,10 +321,11 @@ function drawEpilogues(
   random: Random,
   { profile = 'default', faults, shape = {} }: ShapeOptions,
   isPossible: boolean,
-): Record<'quietOutage' | 'unequalLinks', boolean> {
+): Record<'quietOutage' | 'unequalLinks' | 'busyNode', boolean> {
   const isFixed = [faults, shape.faults, shape.storms, shape.workers].some((part) => part !== undefined);
   const kind = profile === 'default' && isPossible && !isFixed ? random.below(4) : null;
-  return { quietOutage: kind === 0 || kind === 1, unequalLinks: kind === 2 };
+  const busyNode = profile === 'default' && !isFixed && random.fork('busy node').below(8) === 0;
+  return { quietOutage: kind === 0 || kind === 1, unequalLinks: kind === 2, busyNode };
 }
 
 /** One Kafka producer and one consumer keep these seeds cheap. A queue reclaims only closed segments, so most are small. */

@@ -15,6 +15,7 @@ export function smallerShapes({
   adapters,
   quietOutage,
   unequalLinks,
+  busyNode,
 }: CampaignShape): readonly ((shape: CampaignShape) => Partial<CampaignShape>)[] {
   const withoutWork = lessWork(workload).map((less) => (shape: CampaignShape) => ({
     workload: { ...shape.workload, ...less },
@@ -44,6 +45,7 @@ export function smallerShapes({
   return [
     ...(quietOutage === true ? [() => ({ quietOutage: false })] : []),
     ...(unequalLinks === true ? [() => ({ unequalLinks: false })] : []),
+    ...(busyNode === true ? [() => ({ busyNode: false })] : []),
     ...withLessAdapterWork,
     ...withoutWork,
     ...withLessQueueWork,
