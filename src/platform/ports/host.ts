@@ -19,8 +19,8 @@ export interface Host {
   coreWaitSeconds?(): number | null;
   /** Seconds for which a CPU quota stopped the process's cgroup, summed over the cores. Absent or null: unknown, or no quota. */
   throttledSeconds?(): number | null;
-  /** The version of Node.js, such as `26.10.0`. Absent in the simulator. */
-  readonly nodeVersion?: string;
+  /** Names the version of Node.js, and its end of life if that is before `now`. Absent in the simulator. */
+  describeRuntime?(now: number): string;
   /** Ends the process at once (fail-stop). Never returns; in the simulator the incarnation's ports are poisoned. */
   exit(code: number, reason: string): never;
 }

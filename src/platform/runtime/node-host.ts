@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import type { Host } from '../ports/index.ts';
 import { coreWaitSeconds, throttledSeconds } from './cpu-limit.ts';
+import { describeRuntime } from './node-release.ts';
 
 const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id';
 
 export class NodeHost implements Host {
-  readonly nodeVersion = process.versions.node;
   readonly #lastWords: (code: number, reason: string) => void;
   readonly #bootId: string;
 
@@ -42,6 +42,10 @@ export class NodeHost implements Host {
 
   throttledSeconds(): number | null {
     return throttledSeconds();
+  }
+
+  describeRuntime(now: number): string {
+    return describeRuntime(process.versions.node, now);
   }
 
   exit(code: number, reason: string): never {

@@ -22,7 +22,6 @@ import { cpuUse } from './cpu-check.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
 import { rackProblems } from './rack-checks.ts';
-import { describeRuntime } from './runtime-check.ts';
 import { timeoutAdvice } from './link-checks.ts';
 
 export interface Measurements {
@@ -67,7 +66,7 @@ function listed(names: readonly string[]): string {
 /** Never a warning: `doctor --strict` must not begin to fail on a date. */
 function runtime({ options }: ObservedNode): readonly Result[] {
   const { host, clock } = options.ports;
-  return host.nodeVersion === undefined ? [] : [passed(describeRuntime(host.nodeVersion, clock.wallNow()))];
+  return host.describeRuntime === undefined ? [] : [passed(host.describeRuntime(clock.wallNow()))];
 }
 
 function fsync(disk: DiskSample): Result {

@@ -1,6 +1,6 @@
 /** What `flotilla doctor` says of a node's Node.js. */
 import { expect, it } from 'vitest';
-import { describeRuntime } from '../../../src/protocols/http/inspection/runtime-check.ts';
+import { describeRuntime } from '../../../src/platform/runtime/node-release.ts';
 
 it('mentions the end of life from the day after it', () => {
   expect(describeRuntime('22.22.0', Date.parse('2027-04-30T23:00Z'))).toBe('Node.js 22.22.0');
