@@ -16,14 +16,13 @@ export interface ReuseShape extends Load {
 }
 
 export function drawReuseShape(random: Random, fixed: Partial<ReuseShape> = {}): ReuseShape {
-  const isDrawn = (name: ReuseFaultName): boolean => name !== 'empty-node' && name !== 'old-directory';
-  const always = NAME_FAULT_NAMES.filter(isDrawn)[random.below(2)];
+  const always = NAME_FAULT_NAMES[random.below(NAME_FAULT_NAMES.length)];
   return {
     profile: 'reuse',
     nodes: 3,
     everyMs: 80 + random.below(300),
     recreateMs: random.below(4) === 0 ? null : 300 + random.below(3000),
-    faults: REUSE_FAULT_NAMES.filter(isDrawn).filter((name) => random.below(3) === 0 || name === always),
+    faults: REUSE_FAULT_NAMES.filter((name) => random.below(3) === 0 || name === always),
     pace: 1500 + random.below(3000),
     milliseconds: 6000 + random.below(6000),
     ...fixed,
