@@ -127,11 +127,7 @@ export class Application {
     });
     kafka.onMove(({ to }) => this.#fail('U1', `its ${name} moved to cluster ${to}`));
     // The listener gets errors that the client retries.
-    return { kafka, client: openClient(kafka, (error) => this.#notice(error)) };
-  }
-
-  #notice(error: unknown): void {
-    if (error instanceof ClientError && error.message.includes('is now cluster')) this.#reach('client-met-stranger');
+    return { kafka, client: openClient(kafka, () => undefined) };
   }
 
   #fail(invariant: string, text: string): void {
@@ -156,7 +152,7 @@ export class Application {
     const { client } = operator;
     while (!this.#isStopped) {
       await this.#pause(operator, meanMs);
-      this.#notice(await orClientError(client.deleteTopic(RECREATED.topic)));
+      await orClientError(client.deleteTopic(RECREATED.topic));
       await orClientError(client.deleteQueue(RECREATED.queue));
       await orClientError(this.#create(RECREATED));
     }
@@ -183,7 +179,6 @@ export class Application {
 
   #onSent(value: string, result: unknown): void {
     this.#sending -= 1;
-    this.#notice(result);
     checked('U4');
     if (!(result instanceof ClientError)) this.confirmed.add(value);
     else if (result.code === 'OUT_OF_ORDER_SEQUENCE_NUMBER' || result.code === 'UNKNOWN_PRODUCER_ID')

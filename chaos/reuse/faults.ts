@@ -39,8 +39,25 @@ function resolveLate(
       later(duration(random, milliseconds / 2, milliseconds), () => act({ kind: 'resolve', from, host, to: host }));
 }
 
+/** Without `cluster.id`, an empty node knows its cluster only as the one that its `voters` lead to, so its names must be right. */
+function needsTrueNames(cluster: SimCluster, node: number): boolean {
+  return cluster.config(node).clusterId === null && cluster.machine(node).disk.wipes > 0 && !cluster.isReady(node);
+}
+
+/** Those that may resolve the node's name late. */
 function peersOf(cluster: SimCluster, node: number): readonly string[] {
-  return cluster.numbers().flatMap((each) => (each === node ? [] : cluster.host(each)));
+  return cluster
+    .numbers()
+    .flatMap((each) => (each === node || needsTrueNames(cluster, each) ? [] : cluster.host(each)));
+}
+
+/** The node is not running. */
+function wipe({ cluster, act }: FaultContext, node: number): void {
+  act({ kind: 'wipe', node });
+  if (!needsTrueNames(cluster, node)) return;
+  for (const host of cluster.numbers().map((each) => cluster.host(each)))
+    if (cluster.world.network.lookUp(cluster.machine(node), host) !== host)
+      act({ kind: 'resolve', from: cluster.host(node), host, to: host });
 }
 
 function handOn(context: FaultContext, other: SimCluster, node: number): void {
@@ -56,7 +73,7 @@ function emptyNode(context: FaultContext, { other, onOther, reach }: Neighborhoo
   const { cluster, random, budget, act, later, restart } = context;
   const node = allWhole(cluster) ? pick(random, running(cluster)) : null;
   if (node === null || !budget.mayWipe(node) || !act({ kind: 'kill', node })) return;
-  act({ kind: 'wipe', node });
+  wipe(context, node);
   const aloneMs = duration(random, 2000, 6000);
   for (const peer of cluster.numbers()) {
     block(context, nameOf(node), nameOf(peer), aloneMs);
@@ -70,11 +87,12 @@ function emptyNode(context: FaultContext, { other, onOther, reach }: Neighborhoo
 }
 
 /** If the successor stops meanwhile, the old directory may take its place, which costs as much as another lost disk. */
-function oldDirectory({ cluster, random, budget, act, later, restart }: FaultContext): void {
+function oldDirectory(context: FaultContext): void {
+  const { cluster, random, budget, act, later, restart } = context;
   const node = allWhole(cluster) ? pick(random, running(cluster)) : null;
   if (node === null || !budget.mayWipe(node) || !act({ kind: 'kill', node })) return;
   act({ kind: 'remember-disk', node });
-  act({ kind: 'wipe', node });
+  wipe(context, node);
   restart(node, duration(random, 20, 500));
   const startWhenWhole = (): void => {
     if (!allWhole(cluster) || !budget.mayWipe(node, () => cluster.twin(node).running))

@@ -1,6 +1,5 @@
 /** The rare states that a seed of the `reuse` profile reports. */
 export const REUSE_MARKERS = {
-  'client-met-stranger': 'a client reached a node of the other cluster',
   'empty-node-called': 'an empty node could be reached only by the other cluster',
   'old-directory-returned': 'a replaced directory ran beside its successor in an otherwise undisturbed cluster',
   'id-repeated': 'a recreated topic or queue delivered a message id again',

@@ -45,9 +45,15 @@ class ReuseRun {
 
   constructor({ seed, shape: fixed }: ReuseCampaignOptions) {
     this.shape = drawReuseShape(seededRandom(seed).fork('shape'), fixed);
-    const options = { seed, nodes: this.shape.nodes, settings: SETTINGS, watchesMarkers: false };
-    const first = new Stage(options);
-    const second = new Stage({ ...options, beside: { world: first.cluster.world, name: 'other' } });
+    const { nodes, hasClusterId } = this.shape;
+    const options = { seed, nodes, watchesMarkers: false };
+    const settingsOf = (id: string): readonly string[] => (hasClusterId ? [...SETTINGS, `cluster.id=${id}`] : SETTINGS);
+    const first = new Stage({ ...options, settings: settingsOf('FirstClusterAAAAAAAAAA') });
+    const second = new Stage({
+      ...options,
+      settings: settingsOf('OtherClusterAAAAAAAAAA'),
+      beside: { world: first.cluster.world, name: 'other' },
+    });
     const schedule = new Schedule(first.cluster);
     const sideOf = (stage: Stage, own: Side['schedule']): Side => ({
       stage,

@@ -8,6 +8,8 @@ export interface ReuseShape extends Load {
   readonly profile: 'reuse';
   /** Of each cluster. */
   readonly nodes: number;
+  /** The nodes have `cluster.id`, so even an empty one may resolve its voters to the other cluster. */
+  readonly hasClusterId: boolean;
   /** Both clusters draw from them. */
   readonly faults: readonly ReuseFaultName[];
   /** Mean virtual milliseconds between two faults in one cluster. */
@@ -25,6 +27,7 @@ export function drawReuseShape(random: Random, fixed: Partial<ReuseShape> = {}):
     faults: REUSE_FAULT_NAMES.filter((name) => random.below(3) === 0 || name === always),
     pace: 1500 + random.below(3000),
     milliseconds: 6000 + random.below(6000),
+    hasClusterId: random.below(4) === 0,
     ...fixed,
   };
 }
