@@ -4838,6 +4838,9 @@ export namespace flotilla {
             /** Rescue partitions. */
             partitions: flotilla.metadata.RescuedPartition.$Properties[];
 
+            /** Rescue directories. */
+            directories: flotilla.metadata.Voter.$Properties[];
+
             /**
              * Encodes the specified Rescue message. Does not implicitly {@link flotilla.metadata.Rescue.verify|verify} messages.
              * @param message Rescue message or plain object to encode
@@ -4882,6 +4885,9 @@ export namespace flotilla {
 
                 /** Rescue partitions */
                 partitions?: (flotilla.metadata.RescuedPartition.$Properties[]|null);
+
+                /** Rescue directories */
+                directories?: (flotilla.metadata.Voter.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -7093,6 +7093,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.vacant = [];
                 this.retiring = [];
                 this.partitions = [];
+                this.directories = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -7105,6 +7106,7 @@ export const flotilla = $root.flotilla = (() => {
             Rescue.prototype.vacant = $util.emptyArray;
             Rescue.prototype.retiring = $util.emptyArray;
             Rescue.prototype.partitions = $util.emptyArray;
+            Rescue.prototype.directories = $util.emptyArray;
             Rescue.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -7127,6 +7129,9 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.partitions != null && message.partitions.length)
                     for (let i = 0; i < message.partitions.length; ++i)
                         $root.flotilla.metadata.RescuedPartition.encode(message.partitions[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.directories != null && message.directories.length)
+                    for (let i = 0; i < message.directories.length; ++i)
+                        $root.flotilla.metadata.Voter.encode(message.directories[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7244,6 +7249,14 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.partitions && message.partitions.length))
                                 message.partitions = [];
                             message.partitions.push($root.flotilla.metadata.RescuedPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.directories && message.directories.length))
+                                message.directories = [];
+                            message.directories.push($root.flotilla.metadata.Voter.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

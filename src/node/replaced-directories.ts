@@ -9,6 +9,7 @@ import { isRegistered } from '../cluster/serving/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { PeerEvents } from '../replication/peer/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
+import { isPlannedSurvivor } from './rescue/note.ts';
 
 interface DirectoryNode {
   readonly options: ClusterNodeOptions;
@@ -28,6 +29,7 @@ export function directoryEvents(node: DirectoryNode): Pick<PeerEvents, 'register
       return brokers.get(config.node)?.directory === store.identity.directory ? { term, end } : undefined;
     },
     successorOf(peer, caller) {
+      if (isPlannedSurvivor(store.identity, peer)) return null;
       const image = node.image();
       // The newest metadata decides. This node may be behind, and either process may be the controller that it must learn from.
       const [directory, position] =

@@ -288,24 +288,32 @@ it('the metadata of a salvaged directory still counts when the new voter is lost
   await expectNothingLost(disaster);
 });
 
-it('accepts directories that an earlier rescue has replaced', async () => {
-  const disaster = await Disaster.ofThree();
-  await disaster.stop();
-  const { disk } = disaster.cluster.machine(3);
-  disk.writeBack();
-  const replaced = disk.snapshot();
-  disaster.lose(2, 3);
-  await disaster.rescue([1]);
-  await disaster.start(1, 2, 3);
-  await disaster.sendToBoth('late');
-  await disaster.stop();
-  disaster.lose(2);
-  disk.restore(replaced);
-  expect((await disaster.rescue([1, 3])).metadata).toMatchObject({ node: 1, isForced: true });
-  await disaster.start(1, 2, 3);
-  await disaster.expectHealthy();
-  for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', 'late']);
-});
+it.each([[[1, 3]], [[1, 2, 3]]])(
+  'accepts a directory that an earlier rescue has replaced, among %j',
+  async (survivors) => {
+    const disaster = await Disaster.ofThree();
+    await disaster.stop();
+    const { disk } = disaster.cluster.machine(3);
+    disk.writeBack();
+    const replaced = disk.snapshot();
+    disaster.lose(2, 3);
+    await disaster.rescue([1]);
+    await disaster.start(1, 2, 3);
+    await disaster.sendToBoth('late');
+    await disaster.stop();
+    disk.restore(replaced);
+    await disaster.start(1, 2);
+    const { ended } = await disaster.cluster.wait(disaster.cluster.start(3));
+    expect((await disaster.cluster.wait(ended)).message).toContain('has since replaced it');
+    await disaster.stop();
+    const isForced = !survivors.includes(2);
+    if (isForced) disaster.lose(2);
+    expect((await disaster.rescue(survivors)).metadata).toMatchObject({ isForced });
+    await disaster.start(1, 2, 3);
+    await disaster.expectHealthy();
+    for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', 'late']);
+  },
+);
 
 it('the voters entry of an unstarted recovery does not fill a hole in the newest metadata', async () => {
   const disaster = await recoveredOnStaleNode();

@@ -17,7 +17,7 @@ import { withEvent } from './cluster-events.ts';
 import { isTermJump, TERM_JUMP } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { withLossTerm } from './loss-terms.ts';
-import { withRegistration } from './lost-directories.ts';
+import { lostDirectoriesAfter, withRegistration } from './lost-directories.ts';
 import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { withGaps } from './gaps.ts';
@@ -160,9 +160,18 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
   if (record.kind === 'partition-changed') changePartition(draft, record, at);
   else if (isBrokerRecord(record)) applyBrokerRecord(draft, record, at);
   else if (record.kind === 'autopilot-set') draft.autopilot = record.state;
-  else if (record.kind === 'rescue-set') draft.rescue = record.rescue;
+  else if (record.kind === 'rescue-set') setRescue(draft, record);
   else if (record.kind === 'placement-set') setPlacement(topicOf(draft, record.topicId), record.placement);
   else applyOtherRecord(draft, record);
+}
+
+function setRescue(draft: Draft, { rescue }: RescueSet): void {
+  const { base, featureLevel, brokers, lostDirectories } = draft;
+  if (rescue.number !== draft.rescue?.number) {
+    const image = { ...base, featureLevel, brokers: brokers ?? base.brokers, lostDirectories };
+    draft.lostDirectories = lostDirectoriesAfter(image, rescue.directories);
+  }
+  draft.rescue = rescue;
 }
 
 function setPlacement(touched: TopicDraft, placement: TopicPlacement): void {

@@ -1,7 +1,8 @@
 /** What the metadata knows of forced quorums, and of the last `cluster rescue`. Feature level 8. See docs/internals/rescue.md. */
 import { nodeId, offset, term } from '../../../raft/index.ts';
-import type { NodeId, Offset, Term } from '../../../raft/index.ts';
+import type { NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';
+import { readVoters } from './voter-codec.ts';
 
 export interface OffsetSpan {
   readonly firstOffset: number;
@@ -33,6 +34,8 @@ export interface Rescue {
   /** The survivors, the lost nodes, and the machines that have replaced one. Any other machine can replace a lost one. */
   readonly known: readonly NodeId[];
   readonly lost: readonly NodeId[];
+  /** Of the survivors that were not salvaged. They are members, even if they had been replaced. */
+  readonly directories: readonly Voter[];
   /** The survivors, until all of them serve at once. */
   readonly awaited: readonly NodeId[];
   /** The lost nodes that are neither back, nor replaced, nor removed. */
@@ -89,11 +92,13 @@ export function isBeyond(position: { readonly end: number; readonly term: number
 
 type RescueMessage = flotilla.metadata.Rescue.$Properties;
 
-export function writeRescue({ number, known, lost, awaited, vacant, retiring, partitions }: Rescue): RescueMessage {
+export function writeRescue(rescue: Rescue): RescueMessage {
+  const { number, known, lost, directories, awaited, vacant, retiring, partitions } = rescue;
   return {
     number,
     known: [...known],
     lost: [...lost],
+    directories: [...directories],
     awaited: [...awaited],
     vacant: [...vacant],
     retiring: [...retiring],
@@ -107,6 +112,7 @@ export function readRescue(message: RescueMessage): Rescue {
     number: message.number ?? 0,
     known: nodes(message.known),
     lost: nodes(message.lost),
+    directories: readVoters(message.directories),
     awaited: nodes(message.awaited),
     vacant: nodes(message.vacant),
     retiring: nodes(message.retiring),

@@ -29,6 +29,7 @@ export async function applyInPlace(plan: RescuePlan, survivor: SurvivorDirectory
   await new DirectoryReplacement(ports.disk, config.dataDirectory).clear();
   await withStore(survivor, config.dataDirectory, async (store) => {
     await setRescueNote(store, { plan, isUnfinished: true });
+    if (store.identity.isReplaced === true) await store.setReplaced(false);
     await preparePartitions(plan, store, ports);
     const { node, isForced, newTerm } = plan.metadata;
     if (isForced) {

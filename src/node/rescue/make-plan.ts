@@ -171,11 +171,11 @@ function emptyLog(place: Place, isComplete: boolean): LogCopy {
 }
 
 function plannedSurvivor(report: DirectoryReport, setAside: RescuePlan['setAside']): RescuePlan['survivors'][number] {
-  const { node, directory, damage, digest, freeBytes, logs, metadata } = report;
+  const { node, directory, directoryId, damage, digest, freeBytes, logs, metadata } = report;
   const sum = (each: readonly { readonly bytes: number }[]): number => each.reduce((all, { bytes }) => all + bytes, 0);
   const salvaged = damage === null ? 0 : sum(logs) + Math.min(sum(logs), SALVAGE_OVERHEAD_BYTES);
   const neededBytes = salvaged + sum(setAside.filter((each) => each.node === node));
-  return { node, directory, damage, digest, metadataEnd: metadata.history.end, neededBytes, freeBytes };
+  return { node, directory, directoryId, damage, digest, metadataEnd: metadata.history.end, neededBytes, freeBytes };
 }
 
 /** A forced quorum partition begins with one voter. */

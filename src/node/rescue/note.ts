@@ -1,5 +1,8 @@
 /** What an offline command leaves in a directory's identity for the node's next start. The node removes it once it has joined. */
+import { includesVoter } from '../../../raft/index.ts';
+import type { Voter } from '../../../raft/index.ts';
 import type { Identity, Store } from '../../../storage/index.ts';
+import { keptDirectories } from './plan.ts';
 import type { RescuePlan } from './plan.ts';
 
 export type RescueNote = {
@@ -18,6 +21,12 @@ export function rescueNote({ rescue }: Identity): RescueNote | null {
 
 export function setRescueNote(store: Store, note: RescueNote | null): Promise<void> {
   return store.setRescue(note ?? undefined);
+}
+
+/** Whether a rescue that this node's metadata may not show yet has named `peer` as a survivor. */
+export function isPlannedSurvivor(identity: Identity, peer: Voter): boolean {
+  const plan = rescueNote(identity)?.plan;
+  return plan !== undefined && includesVoter(keptDirectories(plan), peer);
 }
 
 /** Why the node must not start, or null. */

@@ -1,5 +1,5 @@
 /** The plan of a rescue, as `cluster rescue -o json` prints it, and the files that carry plans and reports between machines. */
-import type { NodeId } from '../../../raft/index.ts';
+import type { DirectoryId, NodeId, Voter } from '../../../raft/index.ts';
 import { isJsonObject, readJson } from '../../../storage/index.ts';
 import type { OffsetSpan, Replication, RescuedPartition } from '../../cluster/metadata/index.ts';
 import type { Endpoint, Ports } from '../../platform/ports/index.ts';
@@ -49,6 +49,8 @@ export interface PlannedSurvivor {
   readonly directory: string;
   /** Why it is salvaged. Null: it is used as it is. */
   readonly damage: string | null;
+  /** Null if it is salvaged. */
+  readonly directoryId: DirectoryId | null;
   readonly digest: string;
   readonly metadataEnd: number;
   readonly neededBytes: number;
@@ -69,6 +71,11 @@ export interface PlannedPartition extends RescuedPartition {
   readonly hasCopy: boolean;
   /** Of a quorum partition: `best` becomes its only voter. */
   readonly isForced: boolean;
+}
+
+/** The directories that go on under their ids. */
+export function keptDirectories({ survivors }: RescuePlan): readonly Voter[] {
+  return survivors.flatMap(({ node, directoryId: directory }) => (directory === null ? [] : { node, directory }));
 }
 
 type Hasher = Pick<Ports, 'crypto'>;

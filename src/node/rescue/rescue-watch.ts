@@ -14,6 +14,7 @@ import type { ClusterNodeOptions } from '../node-options.ts';
 import { forcedQuorumIn } from './history.ts';
 import { rescueNote, setRescueNote } from './note.ts';
 import type { RescueNote } from './note.ts';
+import { keptDirectories } from './plan.ts';
 
 const RETRY = millis(500);
 
@@ -55,7 +56,8 @@ export class RescueWatch {
     const partitions = plan.partitions.map(
       ({ replication: _mode, logStart: _start, hasCopy: _hasCopy, isForced: _isForced, ...partition }) => partition,
     );
-    return { number: plan.number, known: [...awaited, ...lost], lost, awaited, vacant: lost, retiring: [], partitions };
+    const [known, directories] = [[...awaited, ...lost], keptDirectories(plan)];
+    return { number: plan.number, known, lost, directories, awaited, vacant: lost, retiring: [], partitions };
   }
 
   /** Calls `register` unless the cluster lacks metadata that this directory had before its salvage. */

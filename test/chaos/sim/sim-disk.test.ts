@@ -28,6 +28,26 @@ function contentOf(machine: Machine, path: string): Buffer | null {
 }
 
 describe('a power loss', () => {
+  test('leaves a renamed directory with exactly one of its names', async () => {
+    const outcomes = new Set<string>();
+    for (const seed of SEEDS) {
+      const world = new World({ seed });
+      const machine = world.machine('a');
+      const { disk } = machine.ports();
+      await world.complete(fileWithTail(disk, 1, 1));
+      await world.complete(disk.makeDirectory('/aside').then(() => disk.syncDirectory('/')));
+      await world.complete(disk.rename('/data', '/aside/data'));
+      machine.powerLoss();
+      outcomes.add(
+        machine.disk
+          .paths()
+          .filter((path) => path.endsWith('/log'))
+          .join(),
+      );
+    }
+    expect(outcomes).toEqual(new Set(['/data/log', '/aside/data/log']));
+  });
+
   test('keeps every synced byte and keeps, loses or tears the rest', async () => {
     const outcomes = new Set<string>();
     for (const seed of SEEDS) {
