@@ -1,3 +1,4 @@
+/** Stops a rescue before each of its changes to a directory, and repeats it. Some of the results are then started and read. */
 import { expect, it } from 'vitest';
 import { rescueCluster } from '../../src/node/index.ts';
 import { Disaster, MODES } from './rescue-rig.ts';

@@ -324,3 +324,33 @@ it('the voters entry of an unstarted recovery does not fill a hole in the newest
   await disaster.start(1, 2, 3);
   await expectNothingLost(disaster);
 });
+
+it('a copy that was moved away while its node was down is better than none', async () => {
+  const disaster = await Disaster.ofThree();
+  const { cluster } = disaster;
+  await disaster.create('moved', [3, 2], { 'min.insync.replicas': '1' });
+  await disaster.send('moved', 'early');
+  await cluster.run(300);
+  cluster.kill(2);
+  const partitions = [{ topic: 'moved', partition: 0, replicas: [3] }];
+  const command = { kind: 'reassign-partitions', partitions, allowReplicationFactorChange: true };
+  await cluster.run(3000);
+  await cluster.wait(cluster.node(1).node.commands().submit(command, 5000));
+  await cluster.until(() => cluster.record('moved', 0).replicas.length === 1, 20_000, 'the move');
+  await disaster.stop();
+  disaster.lose(3);
+  expect((await disaster.rescue([1, 2])).partitions).toMatchObject([{ topic: 'moved', best: 2, mayLoseTail: true }]);
+  await disaster.start(1, 2, 3);
+  await disaster.expectHealthy();
+  expect(await disaster.values('moved')).toEqual(['early']);
+});
+
+it('refuses a volume without room for the salvage, and changes nothing', async () => {
+  const disaster = await withStaleNode();
+  disaster.damage(2, 3);
+  const { disk } = disaster.cluster.machine(3);
+  disk.capacityBytes = disk.usedBytes() + (1 << 20);
+  const before = [1, 2, 3].map((node) => disaster.files(node));
+  expect((await disaster.rescue([1, 2, 3])).message).toMatch(/^the rescue needs \d+ bytes on the volume of \/data/);
+  expect([1, 2, 3].map((node) => disaster.files(node))).toEqual(before);
+});

@@ -9,6 +9,7 @@ import { realPorts } from '../../node/real-ports.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { absolutePath } from '../../platform/runtime/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
+import { dataOption } from '../local-cluster.ts';
 import { asTyped, printableLines, render } from '../output.ts';
 import type { Format } from '../output.ts';
 import { planText } from './rescue-text.ts';
@@ -66,7 +67,9 @@ async function rescue(paths: readonly string[], flags: RescueFlags): Promise<voi
   if ('kind' in result) throw new CliError(result.exitCode, result.message, result.next);
   if (flags.writePlan !== undefined) await write(ports, flags.writePlan, result.plan);
   const planFile = flags.writePlan ?? flags.plan ?? (reports.length > 0 ? null : undefined);
-  await show({ ...result.plan, applied: result.applied }, planText(result, planFile), flags);
+  const local = sources.map(({ directory }) => dirname(directory)).find(isLocalCluster);
+  const upCommand = local === undefined ? null : `flotilla up${dataOption(local, 'up')}`;
+  await show({ ...result.plan, applied: result.applied }, planText(result, { planFile, upCommand }), flags);
 }
 
 function misuseOf(paths: readonly string[], flags: RescueFlags): string | null {
@@ -90,10 +93,13 @@ function parsePath(text: string): { readonly node: number | undefined; readonly 
   return { node: id === undefined ? undefined : Number(id), directory: absolutePath(path) };
 }
 
+function isLocalCluster(path: string): boolean {
+  return existsSync(join(path, 'cluster.json'));
+}
+
 /** A directory of `flotilla up` stands for those of its nodes that have data. */
 async function sourcesOf(ports: Ports, text: string): Promise<readonly RescueSource[]> {
   const { node, directory } = parsePath(text);
-  const isLocalCluster = (path: string): boolean => existsSync(join(path, 'cluster.json'));
   const localId = (path: string): number | undefined => {
     const [, id] = (isLocalCluster(dirname(path)) ? /^node-(\d{1,9})$/.exec(basename(path)) : null) ?? [];
     return id === undefined ? undefined : Number(id);

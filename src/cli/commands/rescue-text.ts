@@ -6,8 +6,14 @@ import type { RescuePlan, RescueResult } from '../../node/index.ts';
 import { bytesText, counted, facts, table } from '../output.ts';
 import { offsetsText } from './integrity-facts.ts';
 
-/** `planFile` is given if the survivors are on several machines, and null if their plan was not saved. */
-export function planText({ plan, applied }: RescueResult, planFile: string | null | undefined): string {
+interface Setting {
+  /** Given if the survivors are on several machines. Null: their plan was not saved. */
+  readonly planFile: string | null | undefined;
+  /** The command that starts all nodes of a local cluster. */
+  readonly upCommand: string | null;
+}
+
+export function planText({ plan, applied }: RescueResult, setting: Setting): string {
   const { metadata, lostNodes, nodesNeededForWrites: needed, setAside, recreated, unknown } = plan;
   const names = (logs: RescuePlan['recreated'] | RescuePlan['setAside']): string =>
     [...new Set(logs.map(({ topic }) => topic))].join(', ');
@@ -36,7 +42,7 @@ export function planText({ plan, applied }: RescueResult, planFile: string | nul
     setAside.length > 0 &&
       `Moved to the quarantine, because they were deleted or moved, or their creation is lost: logs of ${names(setAside)}`,
     unknown.length > 0 && ['What no survivor can know:', ...unknown.map((line) => `  ${line}`)].join('\n'),
-    applied ? nextSteps(plan, planFile !== undefined) : howToApply(planFile),
+    applied ? nextSteps(plan, setting) : howToApply(setting.planFile),
     plan.remainingCommands.length > 0 &&
       [
         `At feature level ${plan.featureLevel} the cluster cannot finish by itself. Give the empty nodes the lost ids, and run:`,
@@ -61,7 +67,7 @@ export function lossTable(partitions: readonly RescuedPartition[]): string | nul
     ['partition', 'best copy', 'may be lost'],
     [...rows.values()].map(({ first, count }) => [
       count === 1 ? `${first.topic}-${first.partition}` : `${first.topic} (${count} partitions)`,
-      first.best === null || first.logEnd === 0 ? 'none is left' : `node ${first.best}`,
+      first.best === null ? 'none is left' : `node ${first.best}${first.logEnd === 0 ? ', empty' : ''}`,
       lossText(first),
     ]),
     { wrap: ['may be lost'] },
@@ -82,15 +88,18 @@ function howToApply(planFile: string | null | undefined): string {
   return `Nothing was changed. On each machine, run \`flotilla cluster rescue DIR --plan ${planFile} --accept-loss\`.`;
 }
 
-function nextSteps({ survivors, lostNodes, remainingCommands }: RescuePlan, isShared: boolean): string {
+function nextSteps({ survivors, lostNodes, remainingCommands }: RescuePlan, { planFile, upCommand }: Setting): string {
   const start = `${nodesText(survivors.map(({ node }) => node))} with the same configuration`;
-  return [
-    isShared ? `Applied here. Once it is applied on every machine, start ${start}.` : `Applied. Start ${start}.`,
-    lostNodes.length > 0 &&
-      `Then start an empty node with \`join\` in place of ${lostNodes.length > 1 ? 'each of ' : ''}${nodesText(lostNodes)}. Do not start a lost node with its old data.`,
-    remainingCommands.length === 0 &&
-      'The cluster finishes by itself; `flotilla cluster status` says what it waits for.',
-  ]
-    .filter((line) => line !== false)
-    .join('\n');
+  const lines = [
+    planFile === undefined
+      ? `Applied. Start ${start}.`
+      : `Applied here. Once it is applied on every machine, start ${start}.`,
+  ];
+  const each = lostNodes.length > 1 ? 'each of ' : '';
+  if (lostNodes.length > 0)
+    lines.push(`Then start an empty node with \`join\` in place of ${each}${nodesText(lostNodes)}.`);
+  if (upCommand !== null) lines.push(`\`${upCommand}\` starts them all.`);
+  if (remainingCommands.length === 0)
+    lines.push('The cluster finishes by itself; `flotilla cluster status` says what it waits for.');
+  return lines.join('\n');
 }

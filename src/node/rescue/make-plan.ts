@@ -10,8 +10,9 @@ import type { PlannedPartition, RescuePlan } from './plan.ts';
 import { Refusal } from './refusal.ts';
 import type { DirectoryReport, LogCopy, MetadataReport, PartitionReport } from './report.ts';
 
-/** For the journal, the key-value store and the indexes of a new directory. */
-const SALVAGE_OVERHEAD_BYTES = 256 << 20;
+/** An estimate for a new directory's key-value store and first journal file, and for what its journal holds of the copy. */
+const EMPTY_DIRECTORY_BYTES = 8 << 20;
+const JOURNAL_BYTES_MAX = 256 << 20;
 
 type Place = Pick<LogCopy, 'topic' | 'topicId' | 'partition'>;
 type Copies = ReadonlyMap<string, readonly (readonly [DirectoryReport, LogCopy])[]>;
@@ -173,7 +174,7 @@ function emptyLog(place: Place, isComplete: boolean): LogCopy {
 function plannedSurvivor(report: DirectoryReport, setAside: RescuePlan['setAside']): RescuePlan['survivors'][number] {
   const { node, directory, directoryId, damage, digest, freeBytes, logs, metadata } = report;
   const sum = (each: readonly { readonly bytes: number }[]): number => each.reduce((all, { bytes }) => all + bytes, 0);
-  const salvaged = damage === null ? 0 : sum(logs) + Math.min(sum(logs), SALVAGE_OVERHEAD_BYTES);
+  const salvaged = damage === null ? 0 : EMPTY_DIRECTORY_BYTES + sum(logs) + Math.min(sum(logs), JOURNAL_BYTES_MAX);
   const neededBytes = salvaged + sum(setAside.filter((each) => each.node === node));
   return { node, directory, directoryId, damage, digest, metadataEnd: metadata.history.end, neededBytes, freeBytes };
 }

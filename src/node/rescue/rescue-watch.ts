@@ -93,11 +93,15 @@ export class RescueWatch {
     const missing = missingSurvivors(image, rescue);
     if (missing.length > 0)
       return [`the rescue waits for ${nodesText(missing)} to start; if one is gone for good, rescue the others again`];
+    const unelected = rescue.partitions.find(({ needsElection }) => needsElection);
     const repairs = rescue.partitions.filter(({ needsRepair }) => needsRepair).length;
     return [
       rescue.vacant.length > 0 &&
         `the rescue waits for an empty node in place of ${rescue.vacant.length > 1 ? 'each of ' : ''}${nodesText(rescue.vacant)}`,
       rescue.retiring.length > 0 && `the rescue is removing ${nodesText(rescue.retiring)}`,
+      rescue.vacant.length === 0 &&
+        unelected !== undefined &&
+        `the rescue waits for a replica of ${unelected.topic}-${unelected.partition} to serve`,
       repairs > 0 &&
         `the rescue is repairing ${repairs} partition${repairs === 1 ? '' : 's'}${this.#obstacle === null ? '' : ` (${this.#obstacle})`}`,
     ].filter((line) => line !== false);
