@@ -107,13 +107,13 @@ export class GroupMembership {
   }
 
   /** Its session may have expired, as after a pause of the process. The next heartbeat decides. */
-  get isInDoubt(): boolean {
-    return this.#session !== null && this.#client.ports.clock.now() - this.#session.confirmedAt >= SESSION_TIMEOUT_MS;
+  isInDoubt(now: number = this.#client.ports.clock.now()): boolean {
+    return this.#session !== null && now - this.#session.confirmedAt >= SESSION_TIMEOUT_MS;
   }
 
   /** It has not reached the coordinator for a whole session, so the group has probably gone on without it. */
   get isCutOff(): boolean {
-    return this.isInDoubt && this.#session?.failingSince !== undefined && this.mustRejoin;
+    return this.isInDoubt() && this.#session?.failingSince !== undefined && this.mustRejoin;
   }
 
   get credentials(): { readonly group: string; readonly memberId: string; readonly generation: number } {
@@ -309,7 +309,7 @@ export class GroupMembership {
     const name = code === null ? null : errorName(code);
     session.failingSince = code === 0 ? undefined : (session.failingSince ?? sentAt);
     if (code === 0 || name === 'REBALANCE_IN_PROGRESS') {
-      const wasInDoubt = this.isInDoubt;
+      const wasInDoubt = this.isInDoubt();
       session.confirmedAt = Math.max(session.confirmedAt, sentAt);
       if (wasInDoubt) this.#options.onConfirmed?.();
     }

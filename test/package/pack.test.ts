@@ -204,7 +204,7 @@ export async function brokers(): Promise<string[]> {
 }
 `,
     );
-    const client = `import { connect } from 'flotilla/client';
+    const client = `import { connect, deduplicate } from 'flotilla/client';
 export const sent = connect('a:1').then((client) => client.produce('t', 1));
 // @ts-expect-error
 void connect(1);
@@ -214,6 +214,10 @@ export const typed = connect('a:1').then(async (client) => {
   queue.work((job) => client.atomically((tx) => { tx.ack(job, { result: 'done' }); }));
   // @ts-expect-error
   queue.work(async () => 7);
+  await client.consume<number>('t', deduplicate((message) => message.json().toFixed()), { group: 'g' });
+  const batched = { batch: 5 };
+  // @ts-expect-error
+  await client.consume('t', (message: { id: string }) => message.id, batched);
 });
 import { openLog } from 'flotilla/log';
 const machine = { initial: () => ({ total: 0 }), apply: (state: { total: number }, add: number) => (state.total += add) };

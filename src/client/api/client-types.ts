@@ -60,6 +60,13 @@ export interface Client extends Administration {
   createTopic(name: string, options?: TopicOptions): Promise<boolean>;
   /** Resolves once every in-sync replica has the message. Bytes and strings are sent as they are, other values as JSON. */
   produce(topic: string, value: unknown, options?: ProduceOptions): Promise<Sent>;
+  // It comes before the form for batches, which would fix the type of a wrapped handler such as `deduplicate((message) => ...)`.
+  /** Resolves once the start position is fixed. A message whose handler throws is retried in place. */
+  consume<Data = unknown>(
+    topics: Topics,
+    handler: Handler<TopicMessage<Data>>,
+    options: ConsumeOptions & { readonly batch?: undefined },
+  ): Promise<ConsumerRunner>;
   /** Calls the handler with batches. */
   consume<Data = unknown>(
     topics: Topics,

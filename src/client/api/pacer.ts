@@ -23,6 +23,8 @@ interface Waiter {
 export class Pacer {
   /** Until this time, handlers may have kept the client from reading its sockets. */
   activeAt = Number.NEGATIVE_INFINITY;
+  /** When the last turn began or the last handler ended, which saves a caller with the turn reading the clock. */
+  checkedAt = Number.NEGATIVE_INFINITY;
   readonly #clock: Clock;
   readonly #afterMicrotasks: (callback: () => void) => void;
   readonly #senders = new Set<() => void>();
@@ -62,7 +64,7 @@ export class Pacer {
   /** Call it after each handler, once its outcome is queued for sending. */
   finished(): void {
     const now = this.#clock.now();
-    this.activeAt = now;
+    this.activeAt = this.checkedAt = now;
     if (this.#sendDue(now) || this.#isSliceUsed(now)) this.#owner = null;
   }
 
@@ -95,6 +97,7 @@ export class Pacer {
     this.#first = waiter.next;
     if (this.#first === null) this.#last = null;
     this.#owner = waiter.owner;
+    this.checkedAt = now;
     this.#schedule();
     waiter.resume();
   };

@@ -103,7 +103,7 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
       deadLetters: plan.deadLetters && new DeadLetters(plan.deadLetters, kafka, host.producer),
       setTimer: (delayMs, callback) => this.#setTimer(delayMs, callback),
       isInterrupted: () => this.#interrupted(),
-      isHeld: (place) => selection.isPaused(place) || member?.isInDoubt === true,
+      isHeld: (place) => selection.isPaused(place) || member?.isInDoubt(pacer.checkedAt) === true,
       onDrained: () => this.#wake(),
     };
     this.#hooks = new PartitionHooks(plan.hooks, this.#context);
