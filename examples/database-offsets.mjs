@@ -1,0 +1,49 @@
+// Copies the topic `payments` into SQLite exactly once. Each batch and its offset are written in one database transaction, so a crash
+// keeps both or neither. Start as many as you like, and kill them at any time. It needs `npm install libsql`.
+//
+//   BOOTSTRAP=127.0.0.1:9092 node database-offsets.mjs payments.db
+import { connect } from 'flotilla/client';
+import Database from 'libsql';
+
+const db = new Database(process.argv[2] ?? 'payments.db');
+db.exec(`
+  PRAGMA busy_timeout = 5000;
+  CREATE TABLE IF NOT EXISTS payments (account TEXT, cents INTEGER);
+  CREATE TABLE IF NOT EXISTS offsets (topic_id TEXT, part INTEGER, next INTEGER, PRIMARY KEY (topic_id, part));
+`);
+
+// A topic that is deleted and created again has a new id, and starts at 0.
+function nextOffset({ topicId, partition }) {
+  const [row] = db.prepare('SELECT next FROM offsets WHERE topic_id = ? AND part = ?').all(topicId, partition);
+  return row?.next ?? 0;
+}
+
+const store = db.transaction((messages) => {
+  // A member that has lost its partition may not know it yet. The stored offset says what the next owner has written meanwhile.
+  const next = nextOffset(messages[0]);
+  const fresh = messages.filter(({ offset }) => offset >= next);
+  if (fresh.length === 0) return;
+  const insert = db.prepare('INSERT INTO payments VALUES (?, ?)');
+  for (const message of fresh) {
+    const { account, cents } = message.json();
+    insert.run(account, cents);
+  }
+  const { topicId, partition, offset } = fresh.at(-1);
+  db.prepare('INSERT OR REPLACE INTO offsets VALUES (?, ?, ?)').run(topicId, partition, offset + 1);
+});
+
+const client = await connect(process.env.BOOTSTRAP ?? '127.0.0.1:9092');
+// `immediate` takes the write lock before the offset is read.
+const consumer = await client.consume('payments', (messages) => store.immediate(messages), {
+  group: 'payments-database',
+  batch: 500,
+  // The database decides where to start, also after it was restored from a backup. The group's own offsets only show the lag.
+  onAssigned(partitions) {
+    console.log(`reading ${partitions.length} partitions`);
+    return partitions.map((place) => ({ ...place, offset: nextOffset(place) }));
+  },
+});
+
+process.once('SIGINT', () => void client.close()).once('SIGTERM', () => void client.close());
+await consumer.done;
+db.close();
