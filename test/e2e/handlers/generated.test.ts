@@ -3,7 +3,7 @@
  * unless it failed, timed out or was in a process that exited.
  *
  *   HANDLER_RUNS=20    that many larger cases of each kind, starting at TEST_SEED
- *   HANDLER_ROOT=DIR   the client of another built checkout, without threads and `postpone`
+ *   HANDLER_ROOT=DIR   the client of another built checkout, without threads, `postpone` and a consumer's options
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -22,6 +22,8 @@ const { HANDLER_RUNS, HANDLER_ROOT } = process.env;
 const isLong = HANDLER_RUNS !== undefined;
 const isCurrent = HANDLER_ROOT === undefined;
 const WAIT_MS = 100_000;
+/** Above the failures that another mishap and a few timeouts can cause. */
+const MAX_ATTEMPTS = 4;
 
 type Kind = 'queue' | 'group';
 type Plan = ReturnType<typeof plans> extends fc.Arbitrary<infer Value> ? Value : never;
@@ -38,13 +40,14 @@ const rarely = <Value>(usual: fc.Arbitrary<Value>, rare: fc.Arbitrary<Value>, we
 /** One handler never blocks for a lock or a session, but several together do. */
 function plans(kind: Kind) {
   const isQueue = kind === 'queue';
-  const byHand = isQueue ? ['retry', 'give up', 'hang', ...(isCurrent ? ['postpone'] : [])] : [];
+  const ofQueues = ['retry', 'give up', 'hang', ...(isCurrent ? ['postpone'] : [])];
+  const byHand = isQueue ? ofQueues : isCurrent ? ['catch', 'give up', 'hang', 'poison'] : [];
   // A group takes a session timeout to notice an exit.
   const mishaps = fc.constantFrom('throw', 'throw', ...byHand, ...(isQueue || isLong ? ['exit'] : []));
   const message = fc.record({
     waitMs: rarely(fc.constantFrom(null, 0, 10), fc.constantFrom(300, isLong ? 12_000 : 1200), 12),
     computeMs: fc.constantFrom(0, 300, isLong ? 1200 : 500),
-    mishap: rarely(fc.constant(null), mishaps, isQueue ? 3 : 8),
+    mishap: rarely(fc.constant(null), mishaps, 3),
     acks: fc.constantFrom(false, isQueue),
   });
   const member = fc.record({
@@ -61,6 +64,7 @@ function plans(kind: Kind) {
     partitions: fc.integer({ min: 1, max: 4 }),
     messages: fc.array(message, { minLength: isLong ? 24 : 14, maxLength: isLong ? 40 : 18 }),
     members: fc.array(member, { minLength: 1, maxLength: 3 }),
+    ...(!isQueue && { topics: fc.integer({ min: 1, max: 2 }), inTransactions: fc.constantFrom(false, isCurrent) }),
   });
 }
 
@@ -126,7 +130,10 @@ function repeats(entries: readonly Entry[], exited: ReadonlySet<number>): string
 }
 
 async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
-  const { partitions, messages } = plan;
+  const { partitions, messages, inTransactions } = plan;
+  const topics = Array.from({ length: plan.topics ?? 0 }, (_, at) => `${name}.${at}`);
+  const laneOf = (number: number): number => number % (partitions * topics.length);
+  const poison = [...messages.keys()].filter((number) => messages[number].mishap === 'poison');
   const journal = join(cluster.dataDir, `${name}.jsonl`);
   writeFileSync(journal, '');
   const read = (): Entry[] =>
@@ -137,19 +144,31 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
   const numbersOf = (event: string): number[] => read().flatMap((each) => (each.event === event ? each.number : []));
   const queue =
     kind === 'queue' ? await client.queue(name, { partitions, lock: '4s', retry: Array(30).fill(50) }) : null;
-  if (queue === null) await client.createTopic(name, { partitions });
+  for (const topic of topics) await client.createTopic(topic, { partitions });
+  const letters = poison.length === 0 ? null : await client.queue(`${name}.dlq`);
+  const outputs = inTransactions ? await client.queue(`${name}.out`) : null;
+  const numbersIn = async (from) => ((await from?.peek({ max: 100 })) ?? []).map((each) => each.json().number);
   const send = (value: object, number: number) =>
     queue?.send({ ...value, number }, { key: `${number}` }) ??
-    client.produce(name, { ...value, number }, { partition: number % partitions });
+    client.produce(
+      topics[Math.floor(laneOf(number) / partitions)],
+      { ...value, number },
+      { partition: number % partitions },
+    );
   await Promise.all(messages.map(send));
   const needsTimeout = messages.some(({ mishap }) => mishap === 'hang' || mishap === 'give up');
   const timeout = needsTimeout ? 1000 + Math.max(...messages.map((each) => each.waitMs + each.computeMs)) : undefined;
   const root = resolve(HANDLER_ROOT ?? join(import.meta.dirname, '../../..'));
-  const members = new Members({ root, bootstrap: cluster.bootstrap, name, kind, journal });
+  const consumeOptions = {
+    ...(timeout !== undefined && { timeout }),
+    ...(inTransactions && { commit: 'transaction' }),
+    ...(letters !== null && { maxAttempts: MAX_ATTEMPTS, deadLetterTopic: letters.name }),
+  };
+  const members = new Members({ root, bootstrap: cluster.bootstrap, name, kind, journal, topics, consumeOptions });
   const waiting = new Set(plan.members);
   const unfinished = (): number[] => {
     const done = new Set(numbersOf('done'));
-    return [...messages.keys()].filter((number) => !done.has(number));
+    return [...messages.keys()].filter((number) => !done.has(number) && !poison.includes(number));
   };
   const step = async (): Promise<boolean> => {
     const calls = numbersOf('start').length;
@@ -160,8 +179,8 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
         members.start(index, { ...member, options });
       if (index < plan.members.length - 1 && calls > joinsAfter + (staysFor ?? Infinity)) members.stop(index);
     }
-    if (members.failures.length > 0 || calls > 5 * messages.length) return true;
-    if (queue === null) return unfinished().length === 0;
+    if (members.failures.length > 0 || calls > 5 * (messages.length + MAX_ATTEMPTS * poison.length)) return true;
+    if (queue === null) return unfinished().length === 0 && (await client.groupLag(name))?.lag === 0;
     return Object.values(await queue.counts()).every((count) => count === 0);
   };
   try {
@@ -171,7 +190,9 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
   } finally {
     for (const child of members.running.values()) child.kill('SIGKILL');
   }
-  const errors = read().filter(({ event, text }) => event === 'error' && !/planned failure|with code 9/.test(text));
+  const errors = read().filter(
+    ({ event, text }) => event === 'error' && !/planned failure|with code 9|without a tx.ack|has timed out/.test(text),
+  );
   const found = [
     ...members.failures,
     ...unfinished().map((number) => `message ${number} never finished`),
@@ -180,16 +201,21 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
   ];
   expect(found, found.join('\n')).toEqual([]);
   if (queue !== null) return;
-  const firsts = [...new Set(numbersOf('done'))].sort((left, right) => (left % partitions) - (right % partitions));
-  expect(firsts).toEqual([...messages.keys()].sort((left, right) => (left % partitions) - (right % partitions)));
-  if (members.exited.size === 0) await checkCommitted(name, partitions);
+  const byLane = (left: number, right: number): number => laneOf(left) - laneOf(right);
+  const byNumber = (left: number, right: number): number => left - right;
+  const healthy = [...messages.keys()].filter((number) => !poison.includes(number));
+  expect([...new Set(numbersOf('done'))].sort(byLane)).toEqual(healthy.toSorted(byLane));
+  const dead = (await numbersIn(letters)).sort(byNumber);
+  expect(inTransactions ? dead : [...new Set(dead)]).toEqual(poison);
+  if (inTransactions) expect((await numbersIn(outputs)).sort(byNumber)).toEqual(healthy);
+  if (members.exited.size === 0) await checkCommitted(name, topics[0], partitions);
 }
 
 /** A new member gets only what is produced now. */
-async function checkCommitted(name: string, partitions: number): Promise<void> {
+async function checkCommitted(group: string, name: string, partitions: number): Promise<void> {
   const seen: string[] = [];
   for (let partition = 0; partition < partitions; partition += 1) await client.produce(name, 'new', { partition });
-  const consumer = await client.consume(name, (message) => seen.push(message.text()), { group: name });
+  const consumer = await client.consume(name, (message) => seen.push(message.text()), { group });
   await until('the new member has read', WAIT_MS, () => seen.length >= partitions);
   await consumer.stop();
   expect(seen).toEqual(Array(partitions).fill('new'));

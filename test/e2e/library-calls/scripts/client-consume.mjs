@@ -13,7 +13,13 @@ const handler = async ([message]) => {
 };
 const [first, consumer] = await Promise.all([
   next(),
-  client.consume(/^clicks\./, handler, { group: 'counter', batch: 10 }),
+  client.consume(/^clicks\./, handler, {
+    group: 'counter',
+    batch: 10,
+    commit: 'transaction',
+    timeout: '10m',
+    onAssigned() {},
+  }),
 ]);
 consumer.pause();
 assert.deepEqual(await consumer.seek('earliest'), [{ topic: 'clicks.web', partition: 0, offset: 0 }]);
