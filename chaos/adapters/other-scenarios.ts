@@ -2,6 +2,7 @@
 import { beanstalkTubes } from './beanstalk/scenarios.ts';
 import { consumeOnce } from './consumers/exactly-once.ts';
 import { consumeKeys } from './consumers/keys.ts';
+import { consumePoison } from './consumers/poison.ts';
 import { httpQueue } from './http/scenarios.ts';
 import { lookups } from './lookups/scenario.ts';
 import { revocation } from './mixed/revocation.ts';
@@ -33,4 +34,5 @@ export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {
   lookups,
   'consume-keys': consumeKeys,
   'consume-once': consumeOnce,
+  'consume-poison': consumePoison,
 };

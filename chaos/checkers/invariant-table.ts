@@ -106,6 +106,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   J10: 'a purge returns the number of messages that it removed, and removes none that was sent after it began',
   J11: 'a consumer starts a message only after the earlier ones of its key have succeeded, and its group skips none',
   J12: 'a message whose position is committed in a transaction yields its outputs exactly once',
+  J13: 'a group passes a message only once it has succeeded or is in the dead-letter queue, which gets only what failed alone',
   S1: 'replicas that apply the same commands have the same states and results',
   S2: 'a snapshot restores the state that was saved',
   S3: 'commands and queries are linearizable',

@@ -1,13 +1,13 @@
 /**
  * Members turn each record into a record and a job with `atomically`. They lose responses, fail before and after their commits,
- * and one stalls until its group has gone on without it.
+ * catch those failures or hang, and one stalls until its group has gone on without it.
  *
  *   J12  each consumed message yields its outputs exactly once
  */
 import type { Message } from '../../../src/client/index.ts';
 import { checked } from '../../activity.ts';
 import { BlockingProcess } from '../../sim/index.ts';
-import { connectNatively, insist, orClientError } from '../native/clients.ts';
+import { connectNatively, insist } from '../native/clients.ts';
 import { createQueue, createTopic } from '../programs/index.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 import { losingCommits } from '../transfers/lost-responses.ts';
@@ -18,6 +18,7 @@ import { Group } from './group.ts';
 const STALL_MS = 16_000;
 /** For a duplicate to reach the readers. */
 const SETTLE_MS = 1000;
+const TIMEOUT_MS = 2000;
 
 class Run {
   readonly group: Group;
@@ -42,27 +43,40 @@ class Run {
     };
     const consume: Parameters<Group['serve']>[1] = async ({ client }, topics) => {
       const queue = await client.queue(this.queue);
+      // Only `commit: 'transaction'` can make up for a caught failure before the first ack.
+      const needsAck = user.oneIn(2);
+      const timeout = user.pick(undefined, TIMEOUT_MS);
       const move = async (messages: readonly Message[]): Promise<void> => {
         const stalls = this.#stall === 'due' && context.isBusy() && user.oneIn(3);
         if (stalls) {
           this.#stall = 'running';
           process.block(STALL_MS);
         }
-        const commit = client.atomically((tx) => {
+        const commit = client.atomically(async (tx) => {
           for (const message of messages) {
+            if (needsAck && !stalls && user.oneIn(messages.length)) mayFail();
             tx.produce(this.topic, message.text(), { key: message.key });
             tx.send(queue, message.text());
             tx.ack(message);
           }
-          if (!stalls) mayFail();
+          if (stalls) return;
+          mayFail();
+          if (timeout !== undefined && context.isBusy() && user.oneIn(16))
+            await user.sleep(user.pick(1.5, 1000) * timeout);
         });
-        await (user.oneIn(2) ? commit : orClientError(commit)).finally(() => stalls && (this.#stall = 'over'));
+        const [result] = await Promise.allSettled([commit]);
+        if (stalls) this.#stall = 'over';
+        if (result.status === 'rejected' && user.oneIn(3)) throw result.reason as unknown;
+      };
+      const moveBatch = async (messages: readonly Message[]): Promise<void> => {
+        const parts = user.oneIn(2) ? [messages] : messages.map((message) => [message]);
+        for (const part of parts) await move(part);
         mayFail();
       };
-      const group = context.name;
+      const options = { group: context.name, timeout, commit: needsAck ? 'transaction' : 'handler' } as const;
       return user.oneIn(3)
-        ? client.consume(topics, (message) => move([message]), { group })
-        : client.consume(topics, move, { group, batch: 8 });
+        ? client.consume(topics, (message) => moveBatch([message]), options)
+        : client.consume(topics, moveBatch, { ...options, batch: 8 });
     };
     return this.group.serve(user, consume, process);
   }

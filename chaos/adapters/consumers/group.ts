@@ -16,20 +16,22 @@ export interface Input {
   readonly value: string;
   /** Its topic and key. */
   readonly lane: string;
+  readonly topic: string;
+  readonly partition: number;
 }
 
 export class Group {
   /** In the order of their sends, which for each key is that of the log. */
   readonly confirmed: Input[] = [];
+  readonly topics: readonly [string, string];
   readonly #context: ScenarioContext;
   readonly #isSpared: () => boolean;
-  readonly #topics: readonly [string, string];
 
   /** @param isSpared while it holds no member ends, so that one can take over from a stalled member in time */
   constructor(context: ScenarioContext, isSpared: () => boolean = () => false) {
     this.#isSpared = isSpared;
     this.#context = context;
-    this.#topics = [`${context.name}.in-1`, `${context.name}.in-2`];
+    this.topics = [`${context.name}.in-1`, `${context.name}.in-2`];
   }
 
   /** A power loss on all nodes may have taken back records, commits and parts of transactions. */
@@ -39,7 +41,7 @@ export class Group {
 
   async createTopics(): Promise<void> {
     const context = this.#context;
-    await Promise.all(this.#topics.map((topic) => createTopic(context, topic, {}, 1 + context.random.below(2))));
+    await Promise.all(this.topics.map((topic) => createTopic(context, topic, {}, 1 + context.random.below(2))));
   }
 
   /** Sends until the drain. Resolves to true once the group has committed everything. */
@@ -47,9 +49,9 @@ export class Group {
     const context = this.#context;
     const { client } = connectNatively(context, user);
     const send = async (number: number): Promise<readonly Input[]> => {
-      const [topic, key, value] = [user.pick(...this.#topics), `k${user.random.below(KEYS)}`, `record ${number}`];
+      const [topic, key, value] = [user.pick(...this.topics), `k${user.random.below(KEYS)}`, `record ${number}`];
       const sent = await orClientError(client.produce(topic, value, { key, compression: user.pick('none', 'lz4') }));
-      return sent instanceof ClientError ? [] : [{ value, lane: `${topic} ${key}` }];
+      return sent instanceof ClientError ? [] : [{ value, lane: `${topic} ${key}`, topic, partition: sent.partition }];
     };
     for (let first = 0; context.isBusy(); first += BURST) {
       this.confirmed.push(...(await Promise.all(Array.from({ length: BURST }, (_, at) => send(first + at)))).flat());
@@ -65,7 +67,7 @@ export class Group {
       const found = await orClientError(client.groupLag(context.name));
       if (found === null || found instanceof ClientError) continue;
       isCommitted ||=
-        found.lag === 0 && new Set(found.partitions.map(({ topic }) => topic)).size === this.#topics.length;
+        found.lag === 0 && new Set(found.partitions.map(({ topic }) => topic)).size === this.topics.length;
     }
     return isCommitted;
   }
@@ -79,7 +81,7 @@ export class Group {
     for (;;) {
       const since = context.ledger.now();
       const native = connectNatively(context, user, ports);
-      const topics = user.oneIn(2) ? this.#topics : new RegExp(`^${context.name}\\.in-`);
+      const topics = user.oneIn(2) ? this.topics : new RegExp(`^${context.name}\\.in-`);
       const consumer = await insist(context, user, () => consume(native, topics));
       const failure = await Promise.race([orClientError(consumer.done), this.#disturb(user, consumer)]);
       if (failure !== undefined) checkRefusal(context, since, `${user.name} ended (${failure.message})`);
@@ -93,7 +95,7 @@ export class Group {
   async #disturb(user: User, consumer: ConsumerRunner): Promise<void> {
     for (await user.pause(2000); this.#context.isBusy(); await user.pause(2000)) {
       if (user.oneIn(3) && !this.#isSpared()) return;
-      consumer.pause(user.pick({}, { partition: 0 }, { topic: this.#topics[0] }));
+      consumer.pause(user.pick({}, { partition: 0 }, { topic: this.topics[0] }));
       await user.pause(200);
       consumer.resume();
     }
