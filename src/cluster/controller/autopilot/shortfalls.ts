@@ -126,6 +126,7 @@ export function defaultsUnmetWithout(
   return Object.entries(factors).flatMap(([key, factor]) =>
     factor === null || factor <= machines || machines === 0
       ? []
-      : `without node ${node}, ${key}=${factor} needs more machines than the cluster's ${machines}, so topics and queues that use it cannot be created; lower ${key} first`,
+      : `without node ${node}, ${key}=${factor} needs more machines than the cluster's ${machines}, ` +
+        `so topics and queues that use it cannot be created; lower ${key} first`,
   );
 }
