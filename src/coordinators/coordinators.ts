@@ -28,6 +28,7 @@ import type { LedPartition } from './log/index.ts';
 import {
   DEFAULT_TRANSACTION_SETTINGS,
   ForgottenTransactions,
+  hasNewLoss,
   LostMarkers,
   MarkerSender,
   RemoteVerifier,
@@ -172,7 +173,7 @@ export class Coordinators {
   onImage(image: MetadataImage, changes: readonly TopicChange[]): void {
     this.transactions.onImage(image);
     if (changes.some(hasNewLossTerm)) this.groups.onLossTerm();
-    if (changes.some(({ before, after }) => after?.name === TRANSACTIONS_TOPIC && after.gaps !== before?.gaps))
+    if (changes.some(({ before, after }) => after?.name === TRANSACTIONS_TOPIC && hasNewLoss(before, after)))
       for (const partition of this.#hosting.all()) this.#forgotten?.check(partition);
   }
 

@@ -1,11 +1,13 @@
 /** What operators see and can do after records or nodes are lost. */
+import { SimCluster } from '../../chaos/cluster/index.ts';
 import { expect, it } from 'vitest';
-import { GroupAdmin, Producer } from '../../src/client/index.ts';
+import { GroupAdmin, Producer, AdminClient } from '../../src/client/index.ts';
 import { groupLag } from '../../src/client/group-lag.ts';
 import { accept, ONE, spoil } from './gap-rig.ts';
 import { serveApi } from './http-api-rig.ts';
 import { withClient } from './job-rig.ts';
 import { Backup, clientOf, committedRecords } from './restore-rig.ts';
+import { TransactionalClient } from './transactional-client.ts';
 
 const write = (stage, text) =>
   new Producer(clientOf(stage), {}).send({ topic: 't', key: null, value: Buffer.from(text) });
@@ -73,3 +75,40 @@ it('counts no lag for a gap at the end of a topic', () =>
     await accept(stage, 't');
     expect(await lags()).toEqual([0, 0, 0]);
   }));
+
+it.each(['__transaction_state', 't'])(
+  'aborts a transaction that an unclean election of %s has left open',
+  async (lossy) => {
+    const cluster = new SimCluster({ seed: 1, nodes: 5, settings: ONE.settings });
+    await cluster.startAll();
+    const admin = new AdminClient(cluster.client('admin'));
+    const producer = new TransactionalClient(cluster, 'producer', 'id', 2);
+    await cluster.wait(producer.init());
+    const { replicas } = cluster.record('__transaction_state', 0);
+    const assignments = [cluster.numbers().filter((node) => !replicas.includes(node))];
+    await cluster.wait(
+      admin.createTopic({
+        name: 't',
+        partitions: null,
+        replicationFactor: null,
+        assignments,
+        configs: { 'min.insync.replicas': '1' },
+      }),
+    );
+    const [stale, ...current] = cluster.record(lossy, 0).replicas.toReversed();
+    const send = async () => expect(await cluster.wait(producer.write('t', 0, ['a']))).toBe(0);
+    if (lossy === 't') await send();
+    cluster.kill(stale);
+    await cluster.run(5000);
+    if (lossy === 't') expect(await cluster.wait(producer.end(false))).toBe(0);
+    else await send();
+    await cluster.run(1000);
+    for (const node of current) cluster.kill(node);
+    cluster.startDead(current);
+    await cluster.run(5000);
+    await cluster.wait(admin.electLeader(lossy, 0, 'unclean'));
+    cluster.startDead();
+    await cluster.run(5000);
+    expect(await cluster.wait(producer.read('t', 0))).toEqual({ values: [], decided: true });
+  },
+);

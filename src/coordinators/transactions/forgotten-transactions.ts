@@ -1,10 +1,14 @@
-/** Aborts the open transactions whose record a coordinator has lost in a gap. No timeout would end them. */
+/** Aborts the open transactions whose record a coordinator has lost, or whose marker a partition has lost. No timeout would end them. */
+import { TERM_JUMP } from '../../cluster/metadata/index.ts';
+import type { Topic } from '../../cluster/metadata/index.ts';
 import { isImportedProducer } from '../../partition/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import { ok } from '../../queue/service/index.ts';
 import type { LeaderCall, Router } from '../../queue/service/index.ts';
 import type { LogMarker } from '../log/index.ts';
+import { isPooledId } from './pooled-ids.ts';
 import type { TransactionCoordinator } from './transaction-coordinator.ts';
 import { includes, isIdle } from './transaction.ts';
 
@@ -21,6 +25,16 @@ interface Question {
   readonly index: number;
   /** A coordinator of an earlier term may not have seen the transaction begin. */
   readonly coordinatorTerm: number;
+  /** Counts a pooled id as tracked: `LostMarkers` can tell its outcome. */
+  readonly leavesPooled?: boolean;
+}
+
+/** Whether the coordinators may have lost records with this change of their topic. */
+export function hasNewLoss(before: Topic | undefined, after: Topic): boolean {
+  return (
+    after.gaps !== before?.gaps ||
+    after.partitions.some(({ uncleanTerm }, index) => uncleanTerm !== (before?.partitions[index]?.uncleanTerm ?? null))
+  );
 }
 
 export class ForgottenTransactions {
@@ -39,26 +53,33 @@ export class ForgottenTransactions {
     );
   }
 
-  /** Call it for a new leader, and for every leader when the coordinators' topic gets a gap. */
+  /** Call it for a new leader, and for every leader after {@link hasNewLoss}. */
   check(partition: Partition): void {
-    const topic = this.#router.context.image().topicsByName.get(this.#coordinator.topic.name);
-    if (topic?.gaps === undefined || partition.leading === null) return;
-    const { producers } = partition;
+    const { topicsByName, topicsById, featureLevel } = this.#router.context.image();
+    const topic = topicsByName.get(this.#coordinator.topic.name);
+    if (topic === undefined || partition.leading === null || featureLevel < FeatureLevel.V5) return;
+    const { producers, id, leading } = partition;
+    const mayLackRecords = topic.gaps !== undefined || topic.partitions.some(({ uncleanTerm }) => uncleanTerm !== null);
+    // A forced quorum shows only in its term.
+    const mayLackMarkers =
+      topicsById.get(id.topicId)?.partitions[id.index]?.uncleanTerm != null || leading.term >= TERM_JUMP;
+    if (!mayLackRecords && !mayLackMarkers) return;
     producers.whenReady(() => {
       for (const producerId of producers.state.transactions.openProducers)
-        if (!isImportedProducer(producerId)) void this.#watch(partition, producerId);
+        if (!isImportedProducer(producerId)) void this.#watch(partition, producerId, topic.gaps === undefined);
     });
   }
 
-  #answer(own: number, { producerId, topic, index, coordinatorTerm }: Question): boolean | null {
+  #answer(own: number, { producerId, topic, index, coordinatorTerm, leavesPooled }: Question): boolean | null {
     const led = this.#coordinator.partitions().find(({ partition }) => partition === own);
     if (led?.unavailable() !== 0 || led.options.log.term < coordinatorTerm) return null;
     const found = led.image.transactions().find(({ transaction }) => transaction.producerId === producerId);
     if (found === undefined) return false;
+    if (leavesPooled === true && isPooledId(found.transactionalId)) return true;
     return found.pending ? null : !isIdle(found.transaction) && includes(found.transaction.partitions, topic, index);
   }
 
-  async #watch(partition: Partition, producerId: number): Promise<void> {
+  async #watch(partition: Partition, producerId: number, leavesPooled: boolean): Promise<void> {
     const { clock, image } = this.#router.context;
     const { leading, producers, id } = partition;
     const openFrom = producers.state.get(producerId)?.openFrom;
@@ -71,7 +92,7 @@ export class ForgottenTransactions {
       // The log does not have the transactional id, so any coordinator may be the one.
       const coordinators = image().topicsByName.get(this.#coordinator.topic.name)?.partitions ?? [];
       const asked = coordinators.map(async ({ topicId, index, leaderTerm: coordinatorTerm }) => {
-        const question = { producerId, topic: id.topic, index: id.index, coordinatorTerm };
+        const question = { producerId, topic: id.topic, index: id.index, coordinatorTerm, leavesPooled };
         const result = await this.#isTracked({ topicId, partition: index }, question, TIMEOUT_MS);
         return result.kind === 'ok' ? result.value : null;
       });
@@ -85,7 +106,7 @@ export class ForgottenTransactions {
         if (kind !== 'written') return;
         this.#onAborted(partition, marker);
         const fields = { topic: id.topic, partition: id.index, producerId };
-        this.#coordinator.options.sink.log('warn', 'aborted a transaction that its coordinator has lost', fields);
+        this.#coordinator.options.sink.log('warn', 'aborted a transaction that no coordinator tracks', fields);
       });
     }
   }

@@ -12,4 +12,4 @@ export { TransactionCoordinator, TRANSACTIONS_TOPIC } from './transaction-coordi
 export { TransactionPool } from './transaction-pool.ts';
 export { decodeTransactionRecord } from './transaction-record.ts';
 export type { Transaction } from './transaction.ts';
-export { ForgottenTransactions } from './forgotten-transactions.ts';
+export { ForgottenTransactions, hasNewLoss } from './forgotten-transactions.ts';
