@@ -76,8 +76,10 @@ const simulation = [
   'test/{storage/repair,security/vhost-permissions,schema/formats/json}.property.test.ts',
   'test/{kafka-wire/golden,schema/formats/json}.test.ts',
 ];
-// The cluster's property test is here, not in `properties`, because this process has already compiled the simulator.
-const sample = ['test/simulation/{cluster-model.property,controllers,upgrade,client-queues}.test.ts'];
+// The clusters' property tests are here, not in `properties`, because this process has already compiled the simulator.
+const sample = [
+  'test/simulation/{cluster-model.property,disasters/disasters.property,controllers,upgrade,client-queues}.test.ts',
+];
 const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
 const drills = [

@@ -1,0 +1,61 @@
+/** What a generated disaster consists of: a cluster, its use in three rounds, the fate of each node, and how the operator goes about it. */
+import fc from 'fast-check';
+
+export const ROUNDS = 3;
+
+/** Each keeps a node from starting. */
+const FATAL_DAMAGE = ['store', 'store', 'journal-removed', 'metadata-flipped'] as const;
+/** The plan reads records only where it salvages, so these come with a damaged store. */
+const RECORD_DAMAGE = ['record-flipped', 'segment-cut', 'log-removed'] as const;
+
+const round = fc.nat(ROUNDS - 1);
+const sometimes = <Value>(arbitrary: fc.Arbitrary<Value>): fc.Arbitrary<Value | null> =>
+  fc.option(arbitrary, { freq: 2 });
+
+const fate = fc.record({
+  /** The round before which it stops, if the others keep a majority. Otherwise it stops with the rest. */
+  staleFrom: sometimes(fc.integer({ min: 1, max: ROUNDS - 1 })),
+  stop: fc.constantFrom('kill', 'power-loss', 'clean'),
+  disk: fc.constantFrom('intact', 'damaged', 'gone'),
+  damage: fc.constantFrom(...FATAL_DAMAGE),
+  /** The name whose first record in the metadata log is flipped. */
+  flippedName: fc.constantFrom('kept0', 'former0', 'kept1'),
+  /** `pick` chooses among the records on that disk. */
+  recordDamage: fc.array(fc.record({ kind: fc.constantFrom(...RECORD_DAMAGE), pick: fc.nat(999) }), { maxLength: 2 }),
+  /** After the rescue: when it, or the empty node in its place, is started. */
+  startsAfterMs: fc.constantFrom(0, 0, 1000, 15_000),
+});
+
+const topic = fc.record({
+  isQueue: fc.boolean(),
+  replication: fc.constantFrom('isr', 'quorum'),
+  replicas: fc.constantFrom(3, 3, 1, 2, 5),
+  createdIn: fc.constantFrom(0, 0, 1, 2),
+  /** No effect unless it is a later round. */
+  deletedIn: sometimes(round),
+  isRecreated: fc.boolean(),
+});
+
+export const disasters = fc
+  .record({
+    seed: fc.noShrink(fc.nat()),
+    fates: fc
+      .constantFrom(3, 3, 3, 5, 5, 4, 2, 1)
+      .chain((nodes) => fc.array(fate, { minLength: nodes, maxLength: nodes })),
+    observers: fc.constantFrom(0, 0, 0, 1, 2),
+    hasAutopilot: fc.boolean(),
+    topics: fc.array(topic, { minLength: 2, maxLength: 5 }),
+    leavesTransactionOpen: fc.boolean(),
+    /** The last nodes stop so long after more writes have begun. */
+    crashAfterMs: sometimes(fc.nat(20)),
+    /** The machines lose power so long after the rescue has begun, and it is repeated. */
+    interruptedAfterMs: fc.option(fc.nat(300), { freq: 2 }),
+    usesNewIds: fc.boolean(),
+    usesReports: fc.boolean(),
+    /** At feature level 7, the plan prints commands. */
+    isOlderRelease: fc.constantFrom(false, false, false, true),
+  })
+  .filter(({ fates }) => fates.some(({ disk }) => disk !== 'gone'));
+
+export type Disaster = typeof disasters extends fc.Arbitrary<infer Value> ? Value : never;
+export type Fate = Disaster['fates'][number];
