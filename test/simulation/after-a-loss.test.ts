@@ -17,15 +17,18 @@ it('backs up the last copy of a queue and a topic, whose new leader cannot commi
     const assignments = [[1, 2, 3]];
     const create = (name, configs) =>
       run(stage.admin.createTopic({ name, partitions: null, replicationFactor: null, assignments, configs }));
-    await create('t', { 'min.insync.replicas': '3' });
-    await create('q', { 'min.insync.replicas': '3', 'queue.mode': 'queue' });
+    await create('t', {});
+    await create('q', { 'queue.mode': 'queue' });
     const queue = await run(client.queue('q'));
     for (const text of ['a', 'b']) await run(Promise.all([queue.send(text), write(stage, text)]));
-    for (const node of [1, 2, 3]) cluster.kill(node);
+    for (const node of [3, 2, 1]) {
+      cluster.kill(node);
+      await cluster.run(5000);
+    }
     cluster.startDead([1, 2]);
     await cluster.run(20_000);
     for (const name of ['t', 'q']) {
-      if (cluster.leader(name, 0) === null) await run(stage.admin.electLeader(name, 0, 'unclean'));
+      await run(stage.admin.electLeader(name, 0, 'unclean'));
       await cluster.run(1000);
       expect(cluster.replica(3, name, 0).latest()).toEqual({ kind: 'offset-not-available' });
     }

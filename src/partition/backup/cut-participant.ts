@@ -5,6 +5,7 @@
 import { effectiveMinInsync, millis, termBefore, votersOf } from '../../../raft/index.ts';
 import type { NodeId, Offset } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
+import { runningRescue } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Replicas } from '../../replication/replica/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
@@ -120,7 +121,7 @@ export class CutParticipant {
     const unready: [string, number][] = [];
     for (const partition of hosting.useAll()) {
       const { topicId, index } = partition.id;
-      const end = cutEnd(partition);
+      const end = cutEnd(partition, image());
       if (end !== null) led.push(describe(partition, end));
       else if (topicsById.get(topicId)?.partitions[index]?.version === 0) unready.push([topicId, index]);
     }
@@ -133,15 +134,20 @@ export function isCompacted({ settings, replica }: Partition): boolean {
 }
 
 /**
- * Null unless it leads. A new leader's high watermark can be below what an earlier leader committed, so the cut waits for it. With too
- * few in-sync replicas it does not move. The start of the term then stands in, since everything that was committed lies below it.
+ * Null unless it leads. A new leader's high watermark can be below what an earlier leader committed, so the cut waits for it. After a
+ * loss of replicas it does not move until new ones are in sync. The start of the term then stands in: all that is left lies below it.
  */
-function cutEnd(partition: Partition): Offset | null {
+function cutEnd(partition: Partition, image: MetadataImage): Offset | null {
   const latest = partition.latest();
   if (typeof latest === 'number') return latest;
   const { assignment, config } = partition.replica.core;
   if (latest.kind !== 'offset-not-available' || config.policy !== 'isr' || assignment === null) return null;
-  return assignment.isr.length < effectiveMinInsync(assignment) ? (partition.leading?.termStart ?? null) : null;
+  const { topicId, index } = partition.id;
+  const isAfterLoss =
+    image.topicsById.get(topicId)?.partitions[index]?.unclean === true || runningRescue(image) !== null;
+  return isAfterLoss && assignment.isr.length < effectiveMinInsync(assignment)
+    ? (partition.leading?.termStart ?? null)
+    : null;
 }
 
 function describe(partition: Partition, end: Offset): LedPartition {

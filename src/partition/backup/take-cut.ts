@@ -166,7 +166,7 @@ function partitionCut(topic: Topic, record: PartitionRecord, reports: Reports): 
     // Its first leader had not opened it, so nothing is committed. Waiting could starve where temporary queues come and go.
     if (record.replication === 'isr' && record.version === 0 && !report.unready.has(key))
       return { index, leader, term: leaderTerm, logStart: 0, end: 0, lastTerm: 0, compacted: false, sizeBytes: 0 };
-    return `has a new leader, node ${leader}, that has not caught up`;
+    return `has a new leader, node ${leader}, that has not caught up or has too few in-sync replicas`;
   }
   const [, , term, logStart, end, lastTerm, compacted, sizeBytes] = row;
   return term === leaderTerm
