@@ -42,12 +42,15 @@ export class NodeWatch {
     if (running === null) return null;
     checked('U2');
     const { clusterId, claimedBy } = running.store.identity;
-    const other = [clusterId, claimedBy, running.node.image().clusterId].find(
+    // An accepted caller makes an empty node a member as soon as it has dialled back, which the fault may delay.
+    const peers = this.#cluster.numbers().map((each) => running.node.transport.status(nodeId(each))?.identity);
+    const accepted = peers.map((peer) => (clusterId === null ? peer?.clusterId : null));
+    const other = [clusterId, claimedBy, running.node.image().clusterId, ...accepted].find(
       (id) => id != null && id !== this.#clusterId,
     );
     return other === undefined
       ? null
-      : `U2: ${this.#cluster.host(number)} of cluster ${this.#clusterId} has joined ${other}`;
+      : `U2: ${this.#cluster.host(number)} of cluster ${this.#clusterId} has joined or accepted ${other}`;
   }
 
   #displacementOf(number: number): string | null {
