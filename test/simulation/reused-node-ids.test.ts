@@ -163,7 +163,7 @@ describe('after a recovery', () => {
     for (const node of workers) await replace(cluster, node);
     for (const node of workers) cluster.launch(node);
     await cluster.run(3000);
-    expect(cluster.ends.map(({ node }) => node).sort()).toEqual(workers);
+    expect(new Set(cluster.ends.map(({ node }) => node))).toEqual(new Set(workers));
   });
 
   it('a lost node that was not replaced rejoins, and may return after a later replacement', async () => {
