@@ -6,6 +6,7 @@ import { BrokerLink } from '../../src/client/broker-link.ts';
 import { GroupAdmin, KafkaClient, openClient, parseAddress } from '../../src/client/index.ts';
 import { encodeAssignment } from '../../src/client/consumer-protocol.ts';
 import { deleteRecords } from '../../src/client/log-offsets.ts';
+import { errorCode } from '../../src/kafka-wire/index.ts';
 import { byText, startConsumerRig, upTo } from './consumer-rig.ts';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -77,6 +78,20 @@ describe('a partition in trouble', () => {
       expect(seen.filter((id) => id.startsWith('t:1'))).toEqual(old ? ['t:1:0', 't:1:1'] : ['t:1:1']);
     },
   );
+
+  it('is reported only after the call timeout while its leader has yet to open it', async () => {
+    const { cluster, client, run, create, errors } = await startConsumerRig();
+    await create('t', 2);
+    intercept('ListOffsets', ignore, ({ topics }) => {
+      for (const row of topics.flatMap(({ partitions }) => partitions))
+        if (row.partitionIndex === 1) row.errorCode = errorCode('NOT_LEADER_OR_FOLLOWER');
+    });
+    await run(client.consume('t', ignore));
+    await cluster.pass(5000);
+    expect(errors).toEqual([]);
+    await cluster.until(() => errors.length > 0, 120_000);
+    expect(errors[0].message).toContain('t-1 is unavailable');
+  });
 
   it('has a batch that cannot be decoded, which is reported once and never skipped', async () => {
     const { cluster, client, run, create, send, errors, committed } = await startConsumerRig();

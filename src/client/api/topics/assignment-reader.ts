@@ -162,14 +162,18 @@ export class AssignmentReader {
       shared.onDrained();
     };
     const unplaced = (): readonly PartitionRunner[] => this.#runners.filter(({ lookup }) => lookup !== null);
+    // The leaders of a new, wide topic may take seconds to open its partitions.
+    const overdueAt = kafka.ports.clock.now() + Math.max(kafka.callTimeoutMs, kafka.requestTimeoutMs);
+    const isInTrouble = ({ topic, partition }: TopicPartition): boolean =>
+      kafka.leaderOf(topic, partition) === null || kafka.ports.clock.now() >= overdueAt;
     for (; unplaced().length > 0 && !this.#hasEnded && !kafka.closed; await kafka.sleep(IDLE_MS)) {
       const lookups = [...groupBy(unplaced(), ({ lookup }) => lookup)].map(async ([place, runners]) => {
         await kafka.refresh(topicsOf(runners));
         if (place !== null) await lookUpStarts(kafka, runners, place, onFound);
       });
       const cause: unknown = (await Promise.allSettled(lookups)).find((each) => each.status === 'rejected')?.reason;
-      const [first] = unplaced();
-      if (first === undefined || this.#hasEnded || kafka.closed) return;
+      const first = unplaced().find(isInTrouble);
+      if (first === undefined || this.#hasEnded || kafka.closed) continue;
       const message = `${partitionName(first)} is unavailable; the consumer reads its other partitions, and starts there later`;
       this.#reportOnce(new ClientError('refused', message, { code: 'LEADER_NOT_AVAILABLE', cause }));
     }
