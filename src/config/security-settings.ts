@@ -82,7 +82,7 @@ export const SECURITY_SETTINGS = {
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': {
     kind: { kind: 'whole', least: 5000, most: 2 ** 31 - 1, unit: 'ms' },
     default: '3600000',
-    doc: 'Age at which the key set is reloaded. A token with an unknown key id reloads it sooner.',
+    doc: 'Age at which the key set is reloaded. A token with an unknown key id or a wrong signature reloads it sooner.',
   },
   'sasl.oauthbearer.expected.issuer': {
     kind: { kind: 'text', allowed: 'an issuer' },
