@@ -40,7 +40,7 @@ interface Protocol {
   /** Resolves when the worker holds its jobs. */
   readonly open: (worker: Worker) => Promise<LeavingClient>;
   readonly takesJobs: boolean;
-  /** False: each request is a call of its own. Calls have no order, and those that have not started end with their connection. */
+  /** False: each request is a call of its own. Calls have no order, and HTTP drops those that have not started. */
   readonly isStream: boolean;
 }
 

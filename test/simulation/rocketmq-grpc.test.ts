@@ -1,10 +1,11 @@
 /** RocketMQ's gRPC calls on simulated clusters, with the simulator's stand-in for HTTP/2. Stock clients run in interop/rocketmq/grpc. */
 import { gzipSync } from 'node:zlib';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { RemotingClient } from '../../chaos/wire/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
 import { Scheduler } from '../../storage/index.ts';
+import { starve } from '../storage/scheduler-rig.ts';
 import { group, shown, story, topic } from './rocketmq-grpc-rig.ts';
 
 it('a lease survives its leader, and its handle works on any node', () =>
@@ -21,6 +22,40 @@ it('a lease survives its leader, and its handle works on any node', () =>
     one.connection.destroy();
     expect(shown(await two.receive({ longPollingTimeout: timeOf(20_000) }))).toEqual(['c#2']);
     expect(await two.settle('AckMessage', b)).toBe('OK');
+  }));
+
+it('the calls of a client that has left run however long they wait, and its polls get nothing', () =>
+  story({}, async ({ stage, cluster, connect, node }) => {
+    const { http2, clock } = node.options.ports;
+    const serve = http2.serve.bind(http2);
+    // Like node:http2, which passes its input on in later turns of the event loop.
+    vi.spyOn(http2, 'serve').mockImplementationOnce((connection, options) => {
+      const handler = serve(connection, options);
+      return { ...handler, onData: (chunk) => void clock.setTimer(2, () => handler.onData(chunk)) };
+    });
+    await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
+    const [leaving, staying] = [await connect(), await connect()];
+    await leaving.send('done');
+    const [{ systemProperties }] = await leaving.receive();
+    const longPoll = { longPollingTimeout: timeOf(20_000), invisibleDuration: timeOf(600_000) };
+    leaving.poll(longPoll);
+    await cluster.run(100);
+    const release = starve(node.clients.connections.list().find(({ published }) => published > 0).budget);
+    leaving.connection.headers = { 'grpc-timeout': '3S' };
+    leaving.open('SendMessage', {
+      messages: [{ topic, body: Buffer.from('left'), systemProperties: { messageId: 'id' } }],
+    });
+    leaving.open('AckMessage', { group, topic, entries: [{ receiptHandle: systemProperties.receiptHandle }] });
+    leaving.poll(longPoll);
+    await cluster.run(100);
+    leaving.connection.destroy();
+    await cluster.run(100);
+    await staying.send('other');
+    await cluster.run(5000);
+    release();
+    await cluster.run(40_000);
+    expect(shown(await staying.receive())).toEqual(['other#1', 'left#1']);
+    expect(node.clients.drops).toBe(0);
   }));
 
 it('an overloaded node refuses a send that has waited beyond its deadline, but no acknowledgement and no patient send', () =>

@@ -218,7 +218,7 @@ export const DRIVERS: readonly Driver[] = [
   {
     protocol: 'rocketmq.grpc',
     create: grpcClient,
-    lacks: { 'read-ahead': 'closing cancels a call', 'deliveries of a connection': 'a simple consumer has leases' },
+    lacks: { 'deliveries of a connection': 'a simple consumer has leases' },
   },
   {
     protocol: 'http',

@@ -34,6 +34,8 @@ const BUFFERED_BYTES_MAX = 64 << 20;
 /** Calls that wait for the first login. */
 const LOGIN_CALLS_MAX = 64;
 const SWEEP = millis(20_000);
+/** node:http2 passes its input on over several turns of the event loop. After so many without any, it has none left. */
+const QUIET_TURNS = 8;
 const MECHANISM = 'MQv2-HMAC-SHA1';
 /** A region and a service may follow the access key. */
 const AUTHORIZATION =
@@ -68,6 +70,9 @@ interface Step {
   readonly what: 'headers' | Buffer | 'end';
 }
 
+/** Polls and telemetry streams bring messages and check-backs to the client. */
+const delivers = ({ traffic, isStream }: Method): boolean => traffic === 'consume' || isStream;
+
 /** A call signs its `x-mq-date-time` header. */
 function verifySignature(keys: AccessKeys, call: Call): AuthResult | null {
   const [authorization, signed] = [call.header('authorization'), call.header('x-mq-date-time')];
@@ -83,7 +88,7 @@ export class GrpcSession implements Session<Step> {
   readonly #connection: ClientConnection;
   readonly #http2: ConnectionHandler;
   readonly #login: RequestLogin;
-  readonly #calls = new Set<Call>();
+  readonly #calls = new Map<Call, Method>();
   /** The calls that may have a step to take, in order of arrival. */
   readonly #ready = new Set<Incoming>();
   /** Input that waits for the work budget. */
@@ -95,6 +100,9 @@ export class GrpcSession implements Session<Step> {
   #partialBytes = 0;
   #lastCallAt = 0;
   #sweep: Timer | null = null;
+  /** Since the last input, once the client has hung up. */
+  #quietTurns = 0;
+  #nextTurn: Timer | null = null;
 
   /** @param selfSignedTls the listener does not encrypt */
   constructor(server: RocketServer, filters: GroupFilters, connection: ClientConnection, selfSignedTls: boolean) {
@@ -168,15 +176,28 @@ export class GrpcSession implements Session<Step> {
     this.#services?.consuming.updateCredit();
   }
 
+  onHangUp(): void {
+    for (const [call, method] of this.#calls) if (delivers(method)) call.abandon();
+  }
+
+  hasQueued(): boolean {
+    return this.#unparsed.length > 0;
+  }
+
   finish(): void {
-    this.#connection.close();
+    if (this.hasQueued() || this.#nextTurn !== null) return;
+    if (this.#quietTurns >= QUIET_TURNS) return this.#connection.close();
+    this.#nextTurn = this.#server.clock.setTimer(millis(1), () => {
+      this.#nextTurn = null;
+      this.#quietTurns += 1;
+      this.#connection.advance();
+    });
   }
 
   onClose(cause: CloseCause): void {
     this.#sweep?.cancel();
-    if (this.#connection.isGone && this.#unparsed.length > 0)
-      this.#connection.reportDrop('gRPC calls that have not started end with their connection');
-    for (const call of this.#calls) call.abandon();
+    this.#nextTurn?.cancel();
+    for (const call of this.#calls.keys()) call.abandon();
     const report = isForced(cause) ? CLOSED_BY_BROKER : undefined;
     this.#services?.consuming.close(() => true, { releasesAll: cause.kind === 'operator', report });
     this.#services?.client.admission.close();
@@ -199,6 +220,7 @@ export class GrpcSession implements Session<Step> {
       const { chunk, waitedMsBefore } = present(this.#unparsed.shift(), 'a waiting chunk');
       this.#waitedMsBefore = waitedMsBefore;
       this.#partialBytes -= chunk.length;
+      this.#quietTurns = 0;
       this.#http2.onData(chunk);
     }
   }
@@ -207,13 +229,16 @@ export class GrpcSession implements Session<Step> {
     const connection = this.#connection;
     const call = new Call(stream, connection);
     const method = METHODS.get(call.header(':path') ?? '');
+    this.#quietTurns = 0;
     if (connection.isClosed) return call.abandon();
     if (method === undefined || call.header('content-type')?.startsWith('application/grpc') !== true)
       return call.fail(UNKNOWN);
+    if (connection.hasHungUp && delivers(method)) return call.abandon();
     if (this.#services === null && this.#calls.size >= LOGIN_CALLS_MAX) return call.fail(OVERLOADED);
     const waitedMsBefore = this.#waitedMsBefore;
     const incoming: Incoming = { call, method, waitedMsBefore, isAuthenticated: false, messages: 0, hasEnded: false };
     const onInput = (chunk: Buffer | null): void => {
+      this.#quietTurns = 0;
       if (call.isOver) return;
       if (chunk === null) incoming.hasEnded = true;
       else call.input.push(chunk);
@@ -223,7 +248,7 @@ export class GrpcSession implements Session<Step> {
       this.#ready.add(incoming);
       connection.advance();
     };
-    this.#calls.add(call);
+    this.#calls.set(call, method);
     this.#ready.add(incoming);
     this.#partialBytes += call.bytes;
     call.onOver(() => {
@@ -282,10 +307,13 @@ export class GrpcSession implements Session<Step> {
     return true;
   }
 
-  /** Only a send whose client has already timed out, so the refusal cannot change what the client does next. */
+  /**
+   * Only a send whose client has already timed out, so the refusal cannot change what the client does next. One that has hung up
+   * without cancelling the call has left before its deadline, and does not send again.
+   */
   #refuseIfOverdue({ call, waitedMsBefore }: Incoming): void {
     const waitedMs = this.#connection.budget.waitedMs - waitedMsBefore;
-    if (call.isOver || waitedMs <= call.timeoutMs) return;
+    if (call.isOver || this.#connection.hasHungUp || waitedMs <= call.timeoutMs) return;
     Scheduler.of(this.#server.clock).stats.refused += 1;
     const reason = `the node is overloaded: the send waited ${Math.round(waitedMs)} ms; retry`;
     endWithStatus(call, refusal(Code.TOO_MANY_REQUESTS, reason));
