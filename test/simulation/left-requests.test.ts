@@ -59,3 +59,55 @@ it('an offset commit is stored, and the end of a transaction is dropped and coun
     await sendAndLeave(cluster, producer, API_TABLE.endTxn, end);
     expect(cluster.node(1).node.clients.drops).toBe(1);
   }));
+
+it('settlements on a connection that is too full to be read run before the locks end', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('q', { configs: { 'queue.mode': 'queue' } });
+    const { node } = cluster.node(1);
+    const queues = node.queues.as({ principal: 'User:ANONYMOUS', host: '127.0.0.1' }, 'test');
+    const publish = () => queues.publish('q', { key: null, value: Buffer.from('job'), headers: [] });
+    await cluster.wait(Promise.all(Array.from({ length: 100 }, publish)));
+    const polling = cluster.client('worker');
+    const settling = polling.fork();
+    for (const client of [polling, settling]) await cluster.wait(client.refresh(['q']));
+    const name = { topic: 'q', group: '', consumerId: 'worker.1' };
+    const poll = { ...name, maxMessages: 100, maxBytes: 100_000, waitMs: 1000, lockMs: 60_000 };
+    const { messages } = await cluster.wait(polling.on(1, API_TABLE.queueReceive.schema, poll));
+    expect(messages).toHaveLength(100);
+    const settle = (settlements) => settling.on(1, API_TABLE.queueSettle.schema, { ...name, settlements });
+    await cluster.wait(settle([]));
+    const releases = node.clients.connections.list().map(({ budget }) => starve(budget));
+    const action = SETTLE_ACTIONS.indexOf('ack');
+    const sent = messages.map(({ partition, offset, token }) =>
+      settle([{ partition, offset, token, action, durationMs: -1 }]),
+    );
+    void Promise.allSettled(sent);
+    await cluster.run(100);
+    polling.close();
+    await cluster.run(10_000);
+    for (const release of releases) release();
+    await cluster.run(5000);
+    const { value } = await cluster.wait(node.operations.internal.run('counts', { topic: 'q' }));
+    expect(value[0].counts).toMatchObject({ ready: 0, delayed: 0, acquired: 0 });
+  }));
+
+it('a node that stops counts the left requests that it drops', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', {});
+    const { node } = cluster.node(1);
+    const client = cluster.client('consumer');
+    const { id: topicId } = await cluster.wait(client.topic('t'));
+    await cluster.wait(client.on(1, API_TABLE.metadata.schema, { topics: [] }));
+    const releases = node.clients.connections.list().map(({ budget }) => starve(budget));
+    const topics = [{ name: 't', topicId, partitions: [{ partitionIndex: 0, committedOffset: 7 }] }];
+    void Promise.allSettled([client.on(1, API_TABLE.offsetCommit.schema, { groupId: 'g', topics })]);
+    await cluster.run(100);
+    client.close();
+    await cluster.run(100);
+    await cluster.wait(cluster.stop(1));
+    for (const release of releases) release();
+    await cluster.run(100);
+    expect(node.clients.drops).toBe(1);
+  }));

@@ -30,7 +30,7 @@ import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
-import { LeftRequests, runsAfterDisconnect } from './left-requests.ts';
+import { LeftRequests, runsAfterDisconnect, settlesMessages } from './left-requests.ts';
 import type { LeftRequestsByClient } from './left-requests.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
 import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
@@ -130,6 +130,8 @@ export class KafkaConnection implements Session<Buffer> {
   };
   #closed = false;
   #left: LeftRequests<Turn> | null = null;
+  /** Set while the locks of this client's lost consumers wait for this connection to get as far as `turn`. */
+  #awaited: { readonly turn: Turn; readonly resolve: () => void } | null = null;
   #pendingBytes = 0;
 
   constructor(connection: ClientConnection, listener: ListenerIdentity, options: ConnectionOptions) {
@@ -157,6 +159,7 @@ export class KafkaConnection implements Session<Buffer> {
     const isFull = this.#turns.length >= turnsMax || this.#pendingBytes >= pendingBytesMax;
     const connection = this.#connection;
     const isHeld = connection.isBacklogged || (this.#turns.at(-1)?.started === false && connection.isCongested);
+    if (!connection.isGone && isFull) this.#awaitSettlements();
     if (!connection.isGone && (isFull || isHeld)) return true;
     return !this.#throttle.admits(this.#frames);
   }
@@ -247,6 +250,7 @@ export class KafkaConnection implements Session<Buffer> {
       }
     }
     if (left.length > 0) this.#runLeftRequests(left);
+    if (this.#awaited !== null) void Promise.resolve(this.#left?.settled).then(this.#awaited.resolve);
     for (const callback of [...this.#gone.keys()]) callback();
     this.#gone.clear();
   }
@@ -262,9 +266,24 @@ export class KafkaConnection implements Session<Buffer> {
   /** Runs what a client has sent before it left, as one with acks=0 or a worker that exits does. */
   #runLeftRequests(turns: readonly Turn[]): void {
     const yields = (): boolean => this.#connection.yields(this.#pendingBytes);
-    this.#left = new LeftRequests(turns, { yields, start: (turn) => this.#start(turn) });
-    this.#options.leftRequests.add(this.#client, this.#left.settled);
+    const { leftRequests } = this.#options;
+    const drop = (): void => {
+      this.#left?.abandon();
+      this.#connection.reportDrop('the node is shutting down');
+    };
+    const onStarted = (): void => void leftRequests.onStop.delete(drop);
+    this.#left = new LeftRequests(turns, { yields, start: (turn) => this.#start(turn), onStarted });
+    leftRequests.onStop.add(drop);
+    leftRequests.add(this.#client, this.#left.settled);
     this.#left.advance();
+  }
+
+  /** A full connection is not read, so its end is not seen. Its settlements count as left behind until they are answered. */
+  #awaitSettlements(): void {
+    const turn = this.#turns.at(-1);
+    if (this.#awaited !== null || turn === undefined || !settlesMessages(turn.handler)) return;
+    const answered = new Promise<void>((resolve) => (this.#awaited = { turn, resolve }));
+    this.#options.leftRequests.add(this.#client, answered);
   }
 
   get #client(): string {
@@ -487,6 +506,10 @@ export class KafkaConnection implements Session<Buffer> {
       this.#turns.shift();
       this.#recordLatency(turn, now);
       this.#pendingBytes -= turn.bytes;
+      if (this.#awaited?.turn === turn) {
+        this.#awaited.resolve();
+        this.#awaited = null;
+      }
       const { result } = turn;
       if (result.kind === 'close') {
         // What was answered before still leaves.

@@ -39,6 +39,7 @@ export class KafkaServer {
       errorMessage: 'connection closed: request refused',
       // Requests queue up decoded, and `sasl.server.max.receive.size` limits them before the login.
       limits: { readAheadBytes: 0, loginBytesMax: Infinity, ...limits },
+      onStop: () => options.leftRequests.onStop.forEach((drop) => drop()),
       open: (connection, listener) => new KafkaConnection(connection, listener, options),
     });
   }

@@ -15,6 +15,10 @@ export function runsAfterDisconnect({ pipelined, api }: ApiHandler): boolean {
   return pipelined || STILL_RUN.has(api.schema.name);
 }
 
+export function settlesMessages({ api }: ApiHandler): boolean {
+  return SETTLEMENTS.has(api.schema.name);
+}
+
 interface Request {
   readonly handler: ApiHandler;
   readonly started: boolean;
@@ -25,6 +29,8 @@ interface Runner<Turn> {
   yields(): boolean;
   /** Call `onFinished` when it has its result. */
   start(turn: Turn): void;
+  /** All have started. */
+  onStarted(): void;
 }
 
 /** Those of one connection. */
@@ -44,7 +50,7 @@ export class LeftRequests<Turn extends Request> {
     this.#runner = runner;
     this.#running = new Set(turns.filter(({ started }) => started));
     this.#waiting = turns.filter(({ started }) => !started).reverse();
-    this.#settlements = new Set(turns.filter(({ handler }) => SETTLEMENTS.has(handler.api.schema.name)));
+    this.#settlements = new Set(turns.filter(({ handler }) => settlesMessages(handler)));
     this.settled = new Promise((resolve) => (this.#onSettled = resolve));
   }
 
@@ -61,7 +67,13 @@ export class LeftRequests<Turn extends Request> {
       this.#runner.start(next);
     }
     this.#isAdvancing = false;
+    if (this.#waiting.length === 0) this.#runner.onStarted();
     if (this.#settlements.size === 0) this.#onSettled();
+  }
+
+  /** Starts no more. */
+  abandon(): void {
+    this.#waiting.length = 0;
   }
 
   onFinished(turn: Turn): void {
@@ -78,7 +90,10 @@ export class LeftRequests<Turn extends Request> {
 /** Those of all connections, by client. A client may acknowledge a message on another connection than the one that holds it. */
 export class LeftRequestsByClient {
   readonly #unfinished = new Map<string, Set<Promise<void>>>();
+  /** One for each connection whose left requests have not all started. */
+  readonly onStop = new Set<() => void>();
 
+  /** @param settled of a connection that has closed, or that is too full to be read and so may have closed unnoticed */
   add(client: string, settled: Promise<void>): void {
     const all = this.#unfinished.get(client) ?? new Set();
     this.#unfinished.set(client, all.add(settled));
@@ -88,7 +103,7 @@ export class LeftRequestsByClient {
     });
   }
 
-  /** Calls back when the settlements that the client has left so far have finished. */
+  /** Calls back when the settlements that the client has left so far have finished, and at once if there are none. */
   after(client: string, callback: () => void): void {
     const all = this.#unfinished.get(client);
     if (all === undefined) callback();

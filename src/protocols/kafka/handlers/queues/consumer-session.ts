@@ -24,6 +24,8 @@ import type { QueueBroker } from './queue-responses.ts';
 
 /** How long a client that lost its connection has to settle its messages, or to say that it still works on them. */
 const DISCONNECT_GRACE_MS = 3000;
+/** Another worker of the same user and host may keep a connection full for ever. */
+const GRACE_PERIODS_MAX = 3;
 /** A client that does not poll for this long gets nothing more until it does. It keeps what it holds. */
 const IDLE_MS = 10_000;
 /** Of the session memory. Beyond it, a consumer gets messages only while it polls. */
@@ -129,11 +131,20 @@ export class ConsumerSession {
     }
   }
 
-  /** @param afterLeftRequests delays the release until the settlements that the client has left behind have run */
-  disconnected(afterLeftRequests = (release: () => void): void => release()): void {
+  /**
+   * @param afterLeftRequests delays the release until the settlements that the client has left behind have run. If there were any, another
+   * grace period follows, in which the node reads the rest of a connection that was full.
+   */
+  disconnected(afterLeftRequests = (next: () => void): void => next(), periods = GRACE_PERIODS_MAX): void {
     if (this.#state === 'closed') return;
     this.drain();
-    this.#setTimer(DISCONNECT_GRACE_MS, () => afterLeftRequests(() => this.close('release')));
+    this.#setTimer(DISCONNECT_GRACE_MS, () => {
+      let hasWaited = false;
+      afterLeftRequests(() =>
+        hasWaited && periods > 1 ? this.disconnected(afterLeftRequests, periods - 1) : this.close('release'),
+      );
+      hasWaited = true;
+    });
   }
 
   close(unsettled: 'release' | 'keep'): void {
