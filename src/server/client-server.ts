@@ -1,6 +1,7 @@
 /** What all client ports of a node share: the registry, the connection limits, the memory budgets and one timer for deadlines. */
 import { millis } from '../../raft/index.ts';
-import type { Clock, Timer } from '../platform/ports/index.ts';
+import { limitedLog } from '../platform/ports/index.ts';
+import type { Clock, LogSink, Timer } from '../platform/ports/index.ts';
 import type { Security } from '../security/index.ts';
 import type { ClientConnection } from './connection.ts';
 import { ConnectionRegistry } from './connections.ts';
@@ -48,6 +49,7 @@ export class ClientServer implements ListenerHost {
   drops = 0;
   /** With the relayed requests, which the registry leaves out. */
   readonly #open = new Set<ClientConnection>();
+  readonly #dropLog: Pick<LogSink, 'log'>;
   #refusal: string | null = null;
   #lastId = 0;
   #checkIntervalMs = CHECK_INTERVAL_MS;
@@ -63,6 +65,7 @@ export class ClientServer implements ListenerHost {
     this.clock = ports.clock;
     this.security = security;
     this.limit = limit;
+    this.#dropLog = limitedLog(ports.log, ports.clock);
     this.requests = new RequestMemory(memory.requests, ports.clock);
     this.responses = new ResponseMemory(memory.responses, () => this.#onResponseMemory());
     this.turns = new ReadTurns(ports.clock, () => this.responses.left);
@@ -78,9 +81,9 @@ export class ClientServer implements ListenerHost {
     return (this.#lastId += 1);
   }
 
-  readonly reportDrop: ListenerHost['reportDrop'] = ({ protocol, remote }, reason, log) => {
+  readonly reportDrop: ListenerHost['reportDrop'] = ({ protocol, remote }, reason) => {
     this.drops += 1;
-    log.log('warn', 'requests of a disconnected client dropped', { protocol, remote, reason });
+    this.#dropLog.log('warn', 'requests of a disconnected client dropped', { protocol, remote, reason });
   };
 
   /** Why no client is served on any port, or null. */

@@ -62,7 +62,7 @@ export interface SharedResources {
   readonly sessions: SessionMemory;
   nextId(): number;
   /** Counts and logs that requests of a disconnected client will not be executed. */
-  reportDrop(client: Pick<ConnectionInfo, 'protocol' | 'remote'>, reason: string, log: Pick<LogSink, 'log'>): void;
+  reportDrop(client: Pick<ConnectionInfo, 'protocol' | 'remote'>, reason: string): void;
 }
 
 export interface ConnectionOptions {
@@ -371,7 +371,7 @@ export class ClientConnection implements ConnectionInfo {
 
   /** Logs and counts, once, that the node will not execute all that it has received from this disconnected client. */
   reportDrop(reason: string): void {
-    if (!this.#hasDropped) this.#options.shared.reportDrop(this, reason, this.#options.log);
+    if (!this.#hasDropped) this.#options.shared.reportDrop(this, reason);
     this.#hasDropped = true;
   }
 

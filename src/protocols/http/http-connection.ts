@@ -134,7 +134,7 @@ export class HttpConnection implements ConnectionInfo {
     this.#bodyBytes = Number(request.headers['content-length'] ?? 0);
     if (this.yields()) await this.budget.nextSlice();
     if (this.#bodyBytes > 0 && request.isGone?.() === true)
-      this.#clients.reportDrop(this, 'its HTTP request had not started', this.#clients.ports.log);
+      this.#clients.reportDrop(this, 'its HTTP request had not started');
     const answered = await answer({ ...request, connection: this, readBody });
     release();
     const { body } = answered;
