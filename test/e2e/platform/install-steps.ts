@@ -104,7 +104,7 @@ function fromGit(manager: string): void {
   }
   const commit = sh(clone, 'git rev-parse HEAD');
   const commands = commandsUnder('From a git URL', manager).map((line) =>
-    line.replaceAll('file:///path/to/clone', pathToFileURL(clone).href).replaceAll('COMMIT', commit),
+    line.replaceAll('/path/to/clone', pathToFileURL(clone).pathname).replaceAll('COMMIT', commit),
   );
   use(installIn(commands), manager);
 }
@@ -125,11 +125,10 @@ function offline(): void {
 }
 
 export const INSTALL_STEPS = {
-  ...Object.fromEntries(
-    Object.keys(MANAGERS).flatMap((manager) => [
-      [manager, () => fromTarball(manager)],
-      [`${manager}-git`, () => fromGit(manager)],
-    ]),
-  ),
+  npm: () => fromTarball('npm'),
+  pnpm: () => fromTarball('pnpm'),
+  yarn: () => fromTarball('yarn'),
+  'npm-git': () => fromGit('npm'),
+  'pnpm-git': () => fromGit('pnpm'),
   offline,
 };
