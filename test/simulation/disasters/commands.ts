@@ -15,7 +15,7 @@ const TIMEOUT_MS = 30_000;
 function contextOf(history: History) {
   const [{ cluster }, { ports }] = [history, history.client()];
   const answerers = new Map(cluster.nodes().map(({ node }) => [node.options.config.node, adminAnswerer(node)]));
-  const ask = async (address, target, { method = 'GET', confirm = undefined } = {}) => {
+  const ask = async (address, target, { method = 'GET', confirm } = {}) => {
     const answerer = answerers.get(Number(/\d+/.exec(address)[0]));
     if (answerer === undefined) throw new CliError(EXIT.unreachable, `cannot reach ${address}`);
     const headers = confirm === undefined ? {} : { 'flotilla-confirm': confirm };
