@@ -232,7 +232,7 @@ export function refusalOf(refusal: StoreRefusal): StartRefused {
       return refused(
         78,
         `${refusal.path} is not a data directory of flotilla: ${refusal.reason}`,
-        'name an empty or missing directory as data.dir; if this one has lost its meta/, see `flotilla cluster salvage --help`',
+        'name an empty or missing directory as data.dir; if this one has lost its meta/, use `flotilla cluster salvage`, or `flotilla cluster rescue` if no majority of the voters starts',
       );
     case 'damaged':
       return refused(

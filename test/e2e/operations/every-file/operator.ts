@@ -13,6 +13,7 @@ const PATIENCE_MS = 60_000;
 /** How long nodes get to do by themselves what a command would force. */
 const GRACE_MS = 10_000;
 const SALVAGE = 'flotilla cluster salvage';
+const WAITING = 'waiting for an intact copy of the metadata log';
 const SETTINGS = {
   'journal.file.bytes': 65_536,
   'metadata.snapshot.bytes': 4096,
@@ -67,10 +68,7 @@ export class Operator {
 
   async #treat(isOverdue: boolean): Promise<string | null> {
     const before = await this.#reasons();
-    if (before.some((reason) => /leader|offline/.test(reason))) {
-      if (this.steps.has('cluster salvage --new-quorum') || this.steps.has('cluster recover')) await this.#elect();
-      if (!isOverdue) return before.join('; ');
-    }
+    if (!isOverdue && before.some((reason) => /leader|offline|rescue/.test(reason))) return before.join('; ');
     const { code, stdout, stderr } = await this.#run('partition verify --repair -o json');
     if (code === 0) return (await this.#reasons()).join('; ') || null;
     const { damaged = [], unchecked = [] } = JSON.parse(stdout || '{}');
@@ -78,12 +76,6 @@ export class Operator {
     for (const topic of new Set<string>(remaining.map((each) => each.topic)))
       if (await this.#follow('partition recover', topic, '0', '--accept-loss')) this.gaps.add(topic);
     return `${before.join('; ')} ${JSON.stringify([...remaining, ...unchecked])} ${stderr}`;
-  }
-
-  async #elect(): Promise<void> {
-    await this.#follow('cluster elect --unclean');
-    for (const [, command] of this.#outputs.at(-1).log.matchAll(/`(?:npx )?flotilla (partition elect [^`]+)`/g))
-      await this.#follow(command);
   }
 
   async #reasons(): Promise<string[]> {
@@ -115,10 +107,10 @@ export class Operator {
       if (down.length === 0) return;
       for (const id of down) if (!node(id).isRunning) await this.#requireAdvice(id);
       const waitedMs = performance.now() - since;
-      const damaged = down.filter((id) => node(id).log.includes(SALVAGE));
+      const damaged = down.filter((id) => [SALVAGE, WAITING].some((text) => node(id).log.includes(text)));
       const exited = damaged.filter((id) => !node(id).isRunning);
       if (exited.length === down.length || (damaged.length > 1 && waitedMs > GRACE_MS)) {
-        await this.#salvage(damaged);
+        await (damaged.length === 1 ? this.#salvage(damaged[0]) : this.#rescue());
         since = performance.now();
       } else assert.ok(waitedMs < PATIENCE_MS, `nodes ${down.join()} are not ready`);
     }
@@ -139,44 +131,31 @@ export class Operator {
     assert.ok(isRestarted || node.log.includes(SALVAGE), `node ${id} exited with ${code}: ${node.log.slice(-400)}`);
   }
 
-  /** The single steps of docs/operate/rescue.md. */
-  async #salvage(refusing: readonly number[]): Promise<void> {
-    assert.ok(!this.steps.has('cluster salvage'), `nodes ${refusing.join()} do not start after a salvage`);
-    this.steps.add('cluster salvage');
-    const cluster = this.#cluster;
-    const survivors = NODES.filter((id) => !refusing.includes(id));
-    if (survivors.length < 2) await this.stop();
-    const damaged = survivors.length === 1 && !(await this.#recover(survivors[0])) ? NODES : refusing;
-    for (const id of damaged)
-      if (id === 1 && damaged.length === NODES.length) {
-        this.steps.add('cluster salvage --new-quorum');
-        const others = [2, 3].map((other) => cluster.dataDirOf(other));
-        const report = await this.#salvageNode(id, '-o', 'json', '--new-quorum', '--metadata-from', ...others);
-        this.recreated.push(...JSON.parse(report).metadata.recreatedTopics);
-      } else await this.#salvageNode(id);
-    for (const directory of damaged.map((id) => cluster.dataDirOf(id))) {
-      rmSync(directory, { recursive: true });
-      renameSync(`${directory}.salvaged`, directory);
-    }
-    for (const id of NODES) if (!cluster.ids.includes(id)) this.#start(id);
+  /** While the other two nodes run. */
+  async #salvage(id: number): Promise<void> {
+    const directory = this.#cluster.dataDirOf(id);
+    await this.#offline('cluster salvage', '--node', String(id), '--data-dir', directory);
+    rmSync(directory, { recursive: true });
+    renameSync(`${directory}.salvaged`, directory);
+    this.#start(id);
   }
 
-  /** False: this node is damaged too, and was still waiting for a repair. */
-  async #recover(id: number): Promise<boolean> {
-    const command = `cluster recover --node ${id} --survivors ${id} --accept-loss --data-dir`;
-    const { code, stderr } = await this.#run(command, this.#cluster.dataDirOf(id));
-    if (code === 0) this.steps.add('cluster recover');
-    else assert.ok(stderr.includes(SALVAGE), `cluster recover exited with ${code}: ${stderr}`);
-    return code === 0;
+  /** The procedure of docs/operate/rescue.md. */
+  async #rescue(): Promise<void> {
+    await this.stop();
+    const directories = NODES.map((id) => this.#cluster.dataDirOf(id));
+    const plan = JSON.parse(await this.#offline('cluster rescue', ...directories, '--accept-loss', '-o', 'json'));
+    this.recreated.push(...plan.recreated.map(({ topic }) => topic));
+    for (const { topic, damaged } of plan.partitions) if (damaged.length > 0) this.gaps.add(topic);
+    for (const id of NODES) this.#start(id);
   }
 
-  async #salvageNode(id: number, ...flags: string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.#run(
-      `cluster salvage --node ${id} --data-dir`,
-      this.#cluster.dataDirOf(id),
-      ...flags,
-    );
-    assert.equal(code, 0, `cluster salvage exited with ${code}: ${stderr}`);
+  async #offline(command: string, ...more: string[]): Promise<string> {
+    assert.ok(!this.steps.has(command), `nodes do not start after ${command}`);
+    assert.ok(this.output.includes(`flotilla ${command}`), `no error names ${command}`);
+    this.steps.add(command);
+    const { code, stdout, stderr } = await this.#run(command, ...more);
+    assert.equal(code, 0, `${command} exited with ${code}: ${stderr}`);
     return stdout;
   }
 
