@@ -28,6 +28,8 @@ export interface StoreOptions {
   readonly ioErrorIsDamage?: boolean;
   /** Whether damage in the group's segments becomes holes (`log-integrity.ts`). Default: it fails the log. */
   readonly isRepairable?: (group: GroupId) => boolean;
+  /** Its changes are discarded, so it builds no index files: that would read whole segments. */
+  readonly isPreview?: boolean;
   /** With more logs than these, from format 4 on, the idle ones open without a look at their files. Default: no limit. */
   readonly checkedLogsMax?: number;
   /** Receives warnings for the operator. */

@@ -102,16 +102,13 @@ export async function openDataDirectory(
   ports: Ports,
   isRepairable: () => boolean = () => false,
 ): Promise<Store | StartRefused> {
-  const opened = await tryDataDirectory(config, ports, isRepairable);
+  const opened = await openStore({ ...storeOptions(config, ports), isRepairable });
   return 'kind' in opened ? refusalOf(opened) : opened;
 }
 
-export function tryDataDirectory(
-  config: NodeConfig,
-  ports: Ports,
-  isRepairable: () => boolean,
-): Promise<Store | StoreRefusal> {
-  return openStore({ ...storeOptions(config, ports), isRepairable });
+/** `ports` must discard all changes, as those of `previewDirectory` do. */
+export function previewDataDirectory(config: NodeConfig, ports: Ports): Promise<Store | StoreRefusal> {
+  return openStore({ ...storeOptions(config, ports), isRepairable: () => true, isPreview: true });
 }
 
 export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {

@@ -320,7 +320,7 @@ async function construct(
   replayed: Replay,
   files: JournalFiles,
 ) {
-  const { disk, clock, limits, directory, fatal } = options;
+  const { disk, clock, limits, directory, fatal, isRepairable, isPreview } = options;
   const life = found.checkpoint.life + 1;
   const { meta, sequences } = constructMeta(options, opened, life, (error) => host.noteSpace('key-value store', error));
   const logs = new Map<GroupId, DiskLog>();
@@ -356,7 +356,7 @@ async function construct(
     space,
     warn: options.warn,
     directory,
-    ports: { disk, clock, files: segments, buffers, newSalt, formatVersion, isRepairable: options.isRepairable },
+    ports: { disk, clock, files: segments, buffers, newSalt, formatVersion, isRepairable, isPreview },
     clock,
     disk,
     journal,

@@ -26,6 +26,8 @@ import { decodeTimeIndex, TimeIndex } from './time-index.ts';
 const UNINDEXED_BYTES_MAX = 64 * 1024;
 
 export interface IndexPorts extends WalkPorts {
+  /** See `StoreOptions.isPreview`. */
+  readonly isPreview?: boolean | undefined;
   readonly disk: Disk;
   readonly clock: Pick<Clock, 'wallNow' | 'isProvisional'>;
   /** See `SegmentSummary.salt`. */

@@ -241,6 +241,7 @@ export class SegmentSet {
 
   /** Saves the indexes of closed segments (and of the active one, when `all`). A full disk is no failure: they can be rebuilt. */
   async saveIndexes(all: boolean): Promise<void> {
+    if (this.ports.isPreview === true) return;
     const segments = all ? [...this.#segments] : this.#segments.slice(0, -1);
     for (const segment of segments) {
       if (segment.indexSaved || segment.bytes === 0) continue;

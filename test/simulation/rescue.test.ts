@@ -354,3 +354,26 @@ it('refuses a volume without room for the salvage, and changes nothing', async (
   expect((await disaster.rescue([1, 2, 3])).message).toMatch(/^the rescue needs \d+ bytes on the volume of \/data/);
   expect([1, 2, 3].map((node) => disaster.files(node))).toEqual(before);
 });
+
+it('a plan does not read the checkpointed records of a directory that starts', async () => {
+  const disaster = await Disaster.ofThree();
+  const { cluster } = disaster;
+  await disaster.send('orders', ...Array.from({ length: 10 }, () => 'x'.repeat(50_000)));
+  await cluster.wait(cluster.node(1).store.checkpoint());
+  await disaster.send('orders', 'late');
+  await disaster.stop();
+  let readBytes = 0;
+  await disaster.offline([1], (sources) => {
+    const { disk } = sources[0].ports;
+    const open = disk.open.bind(disk);
+    disk.open = async (path, mode) => {
+      const file = await open(path, mode);
+      const read = file.read.bind(file);
+      if (/orders.*\.log$/.test(path)) file.read = (target, at) => ((readBytes += target.length), read(target, at));
+      return file;
+    };
+    return reportDirectories(sources);
+  });
+  expect(readBytes).toBeGreaterThan(0);
+  expect(readBytes).toBeLessThan(200_000);
+});

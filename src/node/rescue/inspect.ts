@@ -1,6 +1,6 @@
 /**
- * Reports what the directory of a stopped node holds, and changes nothing in it. One that starts is opened in memory, so its records
- * are not read. A damaged one is read as `cluster salvage` would copy it.
+ * Reports what the directory of a stopped node holds, and changes nothing in it. One that starts is opened in memory, so only what was
+ * written since its last checkpoint is read. A damaged one is read as `cluster salvage` would copy it.
  */
 import { METADATA_GROUP } from '../../../raft/index.ts';
 import { isHoleMark } from '../../../storage/batch/index.ts';
@@ -15,7 +15,7 @@ import { METADATA_LOG } from '../node-groups.ts';
 import { logDirectoryOf, logNames, parseLogName } from '../salvage/copy-logs.ts';
 import type { LogName } from '../salvage/copy-logs.ts';
 import { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
-import { refusalOf, tryDataDirectory } from '../start-node.ts';
+import { previewDataDirectory, refusalOf } from '../start-node.ts';
 import type { SurvivorDirectory } from './directories.ts';
 import { forcedQuorumIn, historyOf, termsOf } from './history.ts';
 import type { TermStarts } from './history.ts';
@@ -68,7 +68,7 @@ async function openPreview({ ports, config, preview }: SurvivorDirectory): Promi
   if (typeof preview === 'string') return preview;
   // Its warnings would be about changes that are not made.
   const log: LogSink = { threshold: ports.log.threshold, log: () => undefined, child: () => log };
-  const opened = await tryDataDirectory(config, { ...ports, ...preview, log }, () => true);
+  const opened = await previewDataDirectory(config, { ...ports, ...preview, log });
   if (!('kind' in opened)) return opened;
   const { message, next, exitCode } = refusalOf(opened);
   const isDamage =

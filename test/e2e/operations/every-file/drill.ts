@@ -118,7 +118,10 @@ export class Drill {
     // Memory and open files may have hidden the damage, and a clean stop would get another chance to repair it.
     await operator.stop('SIGKILL');
     await operator.start();
-    assert.ok(![...operator.steps].some((step) => step.startsWith('cluster ')), 'damage to a running node has stopped its next start');
+    assert.ok(
+      ![...operator.steps].some((step) => step.startsWith('cluster ')),
+      'damage to a running node has stopped its next start',
+    );
     await Workload.use(cluster.bootstrap, ledger, async (workload) => {
       await workload.checkTopics(losses);
       await workload.drainJobs(losses);
