@@ -69,27 +69,33 @@ it('settlements on a connection that is too full to be read run before the locks
     const publish = () => queues.publish('q', { key: null, value: Buffer.from('job'), headers: [] });
     await cluster.wait(Promise.all(Array.from({ length: 100 }, publish)));
     const polling = cluster.client('worker');
-    const settling = polling.fork();
-    for (const client of [polling, settling]) await cluster.wait(client.refresh(['q']));
+    await cluster.wait(polling.refresh(['q']));
+    const settling = await cluster.wait(polling.link(1, 'commits'));
     const name = { topic: 'q', group: '', consumerId: 'worker.1' };
     const poll = { ...name, maxMessages: 100, maxBytes: 100_000, waitMs: 1000, lockMs: 60_000 };
     const { messages } = await cluster.wait(polling.on(1, API_TABLE.queueReceive.schema, poll));
     expect(messages).toHaveLength(100);
-    const settle = (settlements) => settling.on(1, API_TABLE.queueSettle.schema, { ...name, settlements });
+    const settle = (settlements) => settling.request(API_TABLE.queueSettle.schema, { ...name, settlements }, 60_000);
     await cluster.wait(settle([]));
-    const releases = node.clients.connections.list().map(({ budget }) => starve(budget));
+    const releases = node.clients.connections
+      .list()
+      .flatMap((each) => (each.consumers().length > 0 ? [] : starve(each.budget)));
     const action = SETTLE_ACTIONS.indexOf('ack');
     const sent = messages.map(({ partition, offset, token }) =>
       settle([{ partition, offset, token, action, durationMs: -1 }]),
     );
     void Promise.allSettled(sent);
     await cluster.run(100);
-    polling.close();
+    // Only the consumer's connection, because the node would not see the end of the other.
+    (await cluster.wait(polling.link(1))).close();
+    const counts = async () =>
+      (await cluster.wait(node.operations.internal.run('counts', { topic: 'q' }))).value[0].counts;
     await cluster.run(10_000);
+    expect(node.clients.connections.list().flatMap((each) => each.consumers())).toEqual([]);
+    expect(await counts()).toMatchObject({ acquired: 100 });
     for (const release of releases) release();
     await cluster.run(5000);
-    const { value } = await cluster.wait(node.operations.internal.run('counts', { topic: 'q' }));
-    expect(value[0].counts).toMatchObject({ ready: 0, delayed: 0, acquired: 0 });
+    expect(await counts()).toMatchObject({ ready: 0, delayed: 0, acquired: 0 });
   }));
 
 it('a node that stops counts the left requests that it drops', () =>

@@ -35,7 +35,7 @@ async function play(site: Site, program: LeavingProgram): Promise<Observation> {
   await leavers.leave(program.intervalMs);
   await disturbed;
   const { lostSends, lostAcks, order } = await leavers.result();
-  // Calls of HTTP and gRPC have no order, and end with their connection.
+  // Calls of HTTP and gRPC have no order, and may end with their connection.
   const measures = LEAVING_CLIENTS[program.protocol].isStream
     ? { lost: lostSends + lostAcks, reordered: order.overtaken.length }
     : {};
