@@ -114,7 +114,7 @@ export class Workload {
     await this.#send(producer, 'transactions', false);
     await producer.commit();
     const offset = this.#ledger.step;
-    await new GroupAdmin(this.#kafka).commit(`group-${offset}.`, [{ topic: 'isr', partition: 0, offset }]);
+    await new GroupAdmin(this.#kafka).commit(`group-${offset}.`, [{ topic: 'transactions', partition: 0, offset }]);
     this.#ledger.commits.set(`group-${offset}.`, offset);
   }
 
