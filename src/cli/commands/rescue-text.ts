@@ -38,7 +38,9 @@ export function planText({ plan, applied }: RescueResult, setting: Setting): str
     survivors,
     plan.survivors.flatMap(({ node, damage }) => (damage === null ? [] : `node ${node}: ${damage}`)).join('\n'),
     lossTable(plan.partitions) ?? 'No partition loses a record that was acknowledged with acks=all.',
-    recreated.length > 0 && `Recreated without their configs, with unlimited retention: ${names(recreated)}`,
+    recreated.length > 0 &&
+      `Recreated without their configs, with unlimited retention: ${names(recreated)}\n` +
+        'One that is internal, or whose name is taken, is called salvaged.NAME.ID.',
     setAside.length > 0 &&
       `Moved to the quarantine, because they were deleted or moved, or their creation is lost: logs of ${names(setAside)}`,
     unknown.length > 0 && ['What no survivor can know:', ...unknown.map((line) => `  ${line}`)].join('\n'),
