@@ -90,6 +90,35 @@ describe("commit: 'transaction'", () => {
   });
 });
 
+describe('deduplicate around a transaction', () => {
+  const by = (message) => message.text();
+  const inOrder = (handler) => async (given) => {
+    for (const message of [given].flat()) await handler(message).catch(ignore);
+  };
+
+  it.each([{}, { batch: 9 }, IN_TRANSACTION, { ...IN_TRANSACTION, batch: 9 }, { ...IN_TRANSACTION, maxAttempts: 1 }])(
+    'finishes a skipped duplicate, with %j',
+    async (options) => {
+      const { cluster, client, run, send, move, values, committed, errors, warnings } = await start(0);
+      await send('t', [0, 0, 1, 0, 1]);
+      const once = deduplicate((message) => move([message]), { by });
+      await run(client.consume('t', inOrder(once), { group: 'g', ...options }));
+      await cluster.pass(2000);
+      expect([await values(), await committed(), errors, warnings]).toEqual([[0, 1], { 't-0': 5 }, [], []]);
+    },
+  );
+
+  it('lets no duplicate pass a message whose failure was caught', async () => {
+    const { cluster, client, run, send, move, values, committed } = await start(0);
+    await send('t', [0, 0, 1, 0]);
+    const lookup = failingOnce(1);
+    const once = deduplicate((message) => move([message], lookup), { by });
+    await run(client.consume('t', inOrder(once), { ...IN_TRANSACTION, batch: 9 }));
+    await cluster.pass(2000);
+    expect([await values(), await committed()]).toEqual([[0, 1], { 't-0': 4 }]);
+  });
+});
+
 describe('without that option', () => {
   it('lets no transaction pass one that a full queue refused', async () => {
     const { cluster, client, run, move, out, errors } = await start(12, { maxLength: 3 });

@@ -11,6 +11,8 @@ export interface Attempt {
   readonly isUnfinished: boolean;
   /** Unlike reading `signal`, this does not mark the handler as one that gives up. */
   onAbort(listener: (reason: JobAbortedError) => void): void;
+  /** The message was skipped on purpose, so it needs no `tx.ack`. A job has no such method. */
+  markDuplicate?(): void;
 }
 
 /** Undefined for a message that no worker or consumer has delivered. */

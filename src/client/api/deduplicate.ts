@@ -72,7 +72,10 @@ export function deduplicate<M extends Message, Result>(
     // After a lost lock the handler still runs within its time, and the redelivery is the duplicate to hold back.
     attempt?.onAbort(({ kind }) => (kind === 'lock-lost' ? undefined : end(null)));
     try {
-      if (await store.has(id)) return undefined;
+      if (await store.has(id)) {
+        attempt?.markDuplicate?.();
+        return undefined;
+      }
       const result = await handler(message);
       if (attempt?.isUnfinished === true) return result;
       await store.add(id);
@@ -88,7 +91,9 @@ export function deduplicate<M extends Message, Result>(
     for (let earlier = running.get(key); earlier !== undefined; earlier = running.get(key)) {
       const aborted = new Promise<never>((_resolve, reject) => attemptOf(message)?.onAbort(reject));
       const success = await Promise.race([aborted, earlier]);
-      if (success !== null) return success.result;
+      if (success === null) continue;
+      attemptOf(message)?.markDuplicate?.();
+      return success.result;
     }
     // A user's own store may hold ids from before, so they keep their form.
     return run(key, options.store === undefined ? key : id, message);

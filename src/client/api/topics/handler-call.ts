@@ -2,7 +2,8 @@
  * One call of a consumer's handler with its retries, and the transactions that acknowledge its messages.
  *
  * A position covers all earlier messages, so a transaction is checked before it is sent. It must not pass the last message of a
- * failed transaction without naming it. With `commit: 'transaction'` it must name every message that it passes.
+ * failed transaction without naming it. With `commit: 'transaction'` it must name every message that it passes, except
+ * those that `deduplicate` has skipped.
  */
 import { ClientError } from '../../client-error.ts';
 import type { CommitPosition } from '../../queue/commit-call.ts';
@@ -48,8 +49,10 @@ export class HandlerCall {
   /** Those of the current attempt. */
   messages: readonly ConsumedMessage[];
   attempts = 1;
-  /** Transactions have committed the messages before this offset. */
+  /** The messages before this offset were committed by transactions, or are duplicates. */
   committedTo = 0;
+  /** The offsets that `deduplicate` has skipped in the current attempt. */
+  duplicates: Set<number> | null = null;
   /** By their last offsets, the failed transactions that no later one has made up for. They count even if they are caught. */
   failures: Map<number, Failure> | null = null;
   open: PositionAck | null = null;
@@ -73,8 +76,19 @@ export class HandlerCall {
   begin(attempts: number): void {
     this.attempts = attempts;
     this.failures = null;
+    this.duplicates = null;
     this.aborts = null;
     this.isOver = false;
+  }
+
+  /** After the handler has returned: finishes the duplicates that directly follow the committed messages. */
+  finishDuplicates(): void {
+    if (this.duplicates === null || this.failure !== null || this.aborts?.wasInterrupted === true) return;
+    for (const { offset } of this.messages) {
+      if (offset < this.committedTo) continue;
+      if (!this.duplicates.has(offset)) return;
+      this.committedTo = offset + 1;
+    }
   }
 
   abort(reason: JobAbortedError): void {
@@ -149,10 +163,12 @@ export class PositionAck {
     for (const offset of call.failures?.keys() ?? []) if (offset < this.#offset) call.failures?.delete(offset);
   }
 
-  /** The messages that it covers without naming them. */
+  /** The messages that it covers without naming them, other than duplicates. */
   #passed(): readonly ConsumedMessage[] {
-    const { messages, committedTo } = this.#call;
-    return messages.filter(({ offset }) => offset >= committedTo && offset < this.#offset && !this.#named.has(offset));
+    const { messages, committedTo, duplicates, failures } = this.#call;
+    const isFinished = (offset: number): boolean =>
+      this.#named.has(offset) || (duplicates?.has(offset) === true && failures?.has(offset) !== true);
+    return messages.filter(({ offset }) => offset >= committedTo && offset < this.#offset && !isFinished(offset));
   }
 }
 
@@ -181,6 +197,7 @@ export class ConsumedMessage extends RecordMessage implements TopicMessage {
         return offset >= call.committedTo && (needsAck || (aborts.usesSignal && aborts.reason !== null));
       },
       onAbort: (listener) => aborts.onAbort(listener),
+      markDuplicate: () => void (call.duplicates ??= new Set()).add(offset),
     };
   }
 

@@ -190,6 +190,7 @@ export abstract class PartitionRunner {
       running.delete(call);
       slots.release();
       pacer.finished();
+      if (thrown === null) call.finishDuplicates();
       const last = call.messages[call.messages.length - 1];
       if (last === undefined || last.offset < call.committedTo) return true;
       if (thrown === null && !acks.isRequired && call.failure === null && call.aborts?.wasInterrupted !== true) {
