@@ -11,8 +11,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
-import type { RealCluster } from '../../../chaos/live/real-cluster.ts';
+import { manualCluster } from '../../../chaos/live/manual-cluster.ts';
+import type { ManualCluster } from '../../../chaos/live/manual-cluster.ts';
 import { connect } from '../../../src/client/connect.ts';
 import type { Client } from '../../../src/client/connect.ts';
 import { until } from '../deadline.ts';
@@ -24,6 +24,8 @@ const isCurrent = HANDLER_ROOT === undefined;
 const WAIT_MS = 100_000;
 /** Above the failures that another mishap and a few timeouts can cause. */
 const MAX_ATTEMPTS = 4;
+/** One of its two partitions is on a node that has stopped. */
+const LEADERLESS = 'leaderless';
 
 type Kind = 'queue' | 'group';
 type Plan = ReturnType<typeof plans> extends fc.Arbitrary<infer Value> ? Value : never;
@@ -64,15 +66,31 @@ function plans(kind: Kind) {
     partitions: fc.integer({ min: 1, max: 4 }),
     messages: fc.array(message, { minLength: isLong ? 24 : 14, maxLength: isLong ? 40 : 18 }),
     members: fc.array(member, { minLength: 1, maxLength: 3 }),
-    ...(!isQueue && { topics: fc.integer({ min: 1, max: 2 }), inTransactions: fc.constantFrom(false, isCurrent) }),
+    ...(!isQueue && {
+      topics: fc.integer({ min: 1, max: 2 }),
+      inTransactions: fc.constantFrom(false, isCurrent),
+      readsLeaderless: fc.constantFrom(false, isCurrent),
+    }),
   });
 }
 
-let cluster: RealCluster;
+let cluster: ManualCluster;
 let client: Client;
 beforeAll(async () => {
-  cluster = await startRealCluster({ nodes: 1, faults: false });
-  client = await connect(cluster.bootstrap);
+  cluster = await manualCluster({ slots: 2 });
+  const settings = {
+    'autopilot.initial': 'off',
+    'default.replication.factor': 1,
+    'offsets.topic.replication.factor': 1,
+    'transaction.state.log.replication.factor': 1,
+  };
+  await cluster.start(1, { settings: { ...settings, voters: cluster.voters([1]) } }).ready();
+  await cluster.start(2, { settings: { ...settings, join: cluster.address(1, 'peer') } }).ready();
+  client = await connect(cluster.address(1));
+  await client.createTopic(LEADERLESS, { partitions: 2 });
+  await cluster.node(2).stop();
+  const leaders = async () => (await client.describeTopic(LEADERLESS)).partitions.map(({ leader }) => leader);
+  await until('a partition has no leader', WAIT_MS, async () => (await leaders()).includes(null));
 });
 afterAll(async () => {
   await client.close();
@@ -164,7 +182,20 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
     ...(inTransactions && { commit: 'transaction' }),
     ...(letters !== null && { maxAttempts: MAX_ATTEMPTS, deadLetterTopic: letters.name }),
   };
-  const members = new Members({ root, bootstrap: cluster.bootstrap, name, kind, journal, topics, consumeOptions });
+  const consumed = plan.readsLeaderless ? [LEADERLESS, ...topics] : topics;
+  const members = new Members({
+    root,
+    bootstrap: cluster.bootstrap,
+    name,
+    kind,
+    journal,
+    topics: consumed,
+    consumeOptions,
+  });
+  const isCommitted = async (): Promise<boolean> => {
+    const rows = (await client.groupLag(name))?.partitions.filter(({ topic }) => topic !== LEADERLESS) ?? [];
+    return rows.length > 0 && rows.every(({ lag }) => lag === 0);
+  };
   const waiting = new Set(plan.members);
   const unfinished = (): number[] => {
     const done = new Set(numbersOf('done'));
@@ -180,7 +211,7 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
       if (index < plan.members.length - 1 && calls > joinsAfter + (staysFor ?? Infinity)) members.stop(index);
     }
     if (members.failures.length > 0 || calls > 5 * (messages.length + MAX_ATTEMPTS * poison.length)) return true;
-    if (queue === null) return unfinished().length === 0 && (await client.groupLag(name))?.lag === 0;
+    if (queue === null) return unfinished().length === 0 && (await isCommitted());
     return Object.values(await queue.counts()).every((count) => count === 0);
   };
   try {
@@ -191,7 +222,8 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
     for (const child of members.running.values()) child.kill('SIGKILL');
   }
   const errors = read().filter(
-    ({ event, text }) => event === 'error' && !/planned failure|with code 9|without a tx.ack|has timed out/.test(text),
+    ({ event, text }) =>
+      event === 'error' && !/planned failure|with code 9|without a tx.ack|has timed out|leaderless/.test(text),
   );
   const found = [
     ...members.failures,
