@@ -29,7 +29,12 @@ export {
   SPENT_JOB_ID,
   spendDedupeId,
 } from './dedupe-headers.ts';
-export { DEAD_LETTER_CONFIGS, defaultDeadLetterTopic } from './dead-letter-topics.ts';
+export {
+  CONSUMER_LETTER_PREFIX,
+  DEAD_LETTER_CONFIGS,
+  defaultDeadLetterTopic,
+  readConsumerLetter,
+} from './dead-letter-topics.ts';
 export { errorGroupKey } from './error-groups.ts';
 export type { ErrorText } from './error-groups.ts';
 export { BACKOFF, BACKOFF_MAX_MS, backoffDelayMs, backoffSteps } from './backoff.ts';

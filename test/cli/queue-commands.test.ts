@@ -75,6 +75,20 @@ it('follows the id of a failed job to its dead letter', async () => {
   });
 });
 
+it("shows the origin and error of a consumer's dead letter, and says why it is not redriven", async () => {
+  const client = cluster.connect();
+  await cluster.until(client.produce('t', 'bad'));
+  const handler = () => Promise.reject(new RangeError('poison'));
+  await cluster.until(client.consume('t', handler, { group: 'g', maxAttempts: 2, onError: () => undefined }));
+  await cluster.pass(10_000);
+  const bootstrap = cluster.simulation.bootstrap();
+  const { context, output, notes } = cannedContext({ format: 'table', views: {}, ports, bootstrap });
+  for (const command of [showDeadLetters, redriveDeadLetters]) await cluster.until(command(context, 't.g.dlq', {}));
+  context.access.close();
+  expect(output()).toMatch(/t\.g\.dlq:0:0 +t:0:0 +g +attempts +2 +bad +RangeError: poison[^]*skipped 1/);
+  expect(notes).toEqual(Array(2).fill(expect.stringContaining('handle them with a worker')));
+});
+
 it('does not take the dead letters of a deleted queue for those of its successor', async () => {
   for (const value of ['first', 'second']) await run(sendToQueue, 'q', value, {});
   await run(receiveFromQueue, 'q', { settle: 'reject', max: 2 });

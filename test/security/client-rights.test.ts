@@ -74,3 +74,19 @@ it('reads the other topics of a pattern beside one that she may only describe, a
   await cluster.until(() => seen.includes('in.secret'), 11_000, 'the second topic');
   await run(consumer.stop());
 });
+
+it.each([{}, { commit: 'transaction' }])('waits for the rights on a dead-letter queue, with %j', async (options) => {
+  const { cluster, admin, alice, errors, run } = await start();
+  await run(admin.produce('in.mine', 'poison'));
+  const handler = () => Promise.reject(new Error('down'));
+  const consumer = await run(alice.consume('in.mine', handler, { group: 'g', maxAttempts: 1, ...options }));
+  const stateWith = async (...operations) => {
+    for (const each of operations) await cluster.addAcls([acl(each, 'topic', 'in.mine.g.dlq')]);
+    await cluster.run(10_000);
+    return [(await run(admin.groupLag('g'))).lag, errors.at(-1).message];
+  };
+  const waiting = [1, expect.stringMatching(/to the dead-letter queue in.mine.g.dlq: .*AUTHORIZATION_FAILED/)];
+  expect([await stateWith(), await stateWith('write')]).toEqual([waiting, waiting]);
+  expect((await stateWith('create'))[0]).toBe(0);
+  await run(consumer.stop());
+});

@@ -179,6 +179,10 @@ export class SaslCluster extends SimCluster {
   /** Replaces all ACLs. */
   async setAcls(acls) {
     await this.asAdmin('deleteAcls', { filters: [encodeAclFilter(ANY_ACL)] });
+    await this.addAcls(acls);
+  }
+
+  async addAcls(acls) {
     await this.asAdmin('createAcls', {
       creations: acls.map(encodeAcl).map((each) => ({ ...each, resourcePatternType: each.patternType })),
     });

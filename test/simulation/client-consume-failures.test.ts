@@ -283,6 +283,35 @@ describe('maxAttempts', () => {
     expect([await values(), await committed()]).toEqual([[0], { 't-0': 2 }]);
   });
 
+  it.each([{}, IN_TRANSACTION])('creates a deleted dead-letter queue again, with %j', async (options) => {
+    const { cluster, client, connect, run, send, values, committed } = await start(0);
+    await run(client.consume('t', poisoned, { group: 'g', maxAttempts: 1, ...options }));
+    await send('t', [2]);
+    await cluster.pass(2000);
+    await run(connect().deleteQueue('t.g.dlq'));
+    await send('t', [7]);
+    await cluster.pass(5000);
+    expect([await values('t.g.dlq'), await committed()]).toEqual([[7], { 't-0': 2 }]);
+  });
+
+  it.each([{}, IN_TRANSACTION])('fits a large letter into a queue that a worker created, with %j', async (options) => {
+    const { cluster, client, run, committed } = await start(0);
+    const [letters, sizes] = [await run(client.queue('t.g.dlq')), []];
+    letters.work((letter) => sizes.push(letter.value.length));
+    await run(client.produce('t', Buffer.alloc(2 << 20), { compression: 'gzip' }));
+    await run(client.consume('t', poisoned, { group: 'g', maxAttempts: 1, ...options }));
+    await cluster.pass(5000);
+    expect([sizes, await committed()]).toEqual([[2 << 20], { 't-0': 1 }]);
+  });
+
+  it.each(['consumer', 'worker'])('counts its letters as skipped in a redrive, in a queue of the %s', async (maker) => {
+    const { cluster, client, run } = await start(9);
+    if (maker === 'worker') await run(client.queue('t.g.dlq'));
+    await run(client.consume('t', poisoned, { group: 'g', maxAttempts: 1 }));
+    await cluster.pass(2000);
+    expect(await run((await run(client.queue('t.g.dlq'))).redrive())).toEqual({ redriven: 0, skipped: 2 });
+  });
+
   it('counts through pauses, keeps large messages and delivery headers, and reads no dead letters itself', async () => {
     const { cluster, client, run, sleep, peek } = await start(0);
     await run(client.createTopic('big', { partitions: 1, config: { 'max.message.bytes': 4 << 20 } }));

@@ -3,7 +3,7 @@ import { ClientError, MessageAdmin, messageId, QueueAdmin } from '../../client/i
 import type { PeekedMessage } from '../../client/index.ts';
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import { MESSAGE_BATCH_MAX, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
-import { errorSummary, readDeadLetter } from '../../message/index.ts';
+import { errorSummary, readConsumerLetter, readDeadLetter } from '../../message/index.ts';
 import { deadLetterQueuesAmong, originFilter, queueLabel, queueNames } from '../../operations/index.ts';
 import type { QueueNames } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
@@ -27,6 +27,9 @@ export interface RedriveOptions extends GroupOption {
 
 const DEFAULT_RATE = 100;
 const STEPS_PER_SECOND = 10;
+const CONSUMER_LETTERS =
+  "flotilla: the dead letters of a topic's consumer cannot be redriven, because every group would get them again; " +
+  'handle them with a worker on this queue';
 
 export async function listDeadLetterQueues(context: CliContext): Promise<void> {
   const queues = await new QueueAdmin(context.access.kafka).list();
@@ -105,17 +108,25 @@ export async function showDeadLetters(
     const deadLetter = letter && { ...letter, origin: { ...letter.origin, ...queueNames(letter.origin.topic) } };
     return { ...messageJson(message.topic, message), deadLetter };
   });
-  if (items.length > 0 && items.every(({ deadLetter }) => deadLetter === null))
+  const ofConsumers = messages.map(({ headers }) => readConsumerLetter(headers));
+  if (ofConsumers.some((letter) => letter !== null)) context.note(CONSUMER_LETTERS);
+  else if (items.length > 0 && items.every(({ deadLetter }) => deadLetter === null))
     context.note(`flotilla: these are not dead letters; see \`flotilla dlq list\` for the dead-letter queues`);
-  const rows = items.map(({ id, deadLetter }, at) => [
-    id,
-    deadLetter === null ? null : originId(deadLetter.origin),
-    deadLetter?.group ?? null,
-    deadLetter?.reason ?? null,
-    deadLetter?.attempts ?? null,
-    preview(messages[at]?.value ?? null),
-    deadLetter?.error ? preview(Buffer.from(errorSummary(deadLetter.error))) : null,
-  ]);
+  const rows = items.map(({ id, deadLetter }, at) => {
+    const [letter, value] = [ofConsumers[at], preview(messages[at]?.value ?? null)];
+    if (deadLetter === null && letter) {
+      return [id, letter.origin, letter.group, 'attempts', letter.attempts, value, preview(Buffer.from(letter.error))];
+    }
+    return [
+      id,
+      deadLetter === null ? null : originId(deadLetter.origin),
+      deadLetter?.group ?? null,
+      deadLetter?.reason ?? null,
+      deadLetter?.attempts ?? null,
+      value,
+      deadLetter?.error ? preview(Buffer.from(errorSummary(deadLetter.error))) : null,
+    ];
+  });
   const headers = ['id', 'origin', 'group', 'reason', 'attempts', 'value', 'last error'];
   const empty =
     origin === null
@@ -193,4 +204,6 @@ export async function redriveDeadLetters(
     });
   }
   if (interrupted) return EXIT.interrupted;
+  const left = skipped > 0 && origin === null ? await peekStates(context, { topic: name }, {}) : [];
+  if (left.some(({ headers }) => readConsumerLetter(headers) !== null)) context.note(CONSUMER_LETTERS);
 }

@@ -190,7 +190,7 @@ export interface PurgeOptions {
 
 export interface RedriveResult {
   readonly redriven: number;
-  /** Held by a consumer, not a dead letter, or from a queue that was deleted. */
+  /** Held by a consumer, not a dead letter of a queue, or from a queue that was deleted. */
   readonly skipped: number;
 }
 

@@ -1,5 +1,5 @@
 /** `queue.redrive`: moves dead letters back, whether it is called on their origin or on the queue that holds them. */
-import { HEADERS } from '../../../message/index.ts';
+import { HEADERS, readConsumerLetter } from '../../../message/index.ts';
 import { ClientError } from '../../client-error.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import { MessageAdmin } from '../../queue/message-admin.ts';
@@ -21,10 +21,16 @@ function originFilter({ topic, group }: QueueSource): string {
   return `"${HEADERS.originTopic}" = ${quoted(topic)} AND "${HEADERS.originGroup}" ${isOfGroup}`;
 }
 
-async function holdsDeadLetters(kafka: KafkaClient, source: QueueSource): Promise<boolean> {
-  if (source.group !== undefined) return false;
-  const [next] = await peek(kafka, source, { max: 1 });
-  return next !== undefined && next.deadLetter !== null;
+/** Null if `source` holds the dead letters itself. Those of a topic's consumer cannot be moved, but must count as skipped. */
+async function holdersFor(
+  kafka: KafkaClient,
+  source: QueueSource,
+  describe: () => Promise<SubscriptionCounts>,
+): Promise<readonly string[] | null> {
+  const [next] = source.group === undefined ? await peek(kafka, source, { max: 1 }) : [];
+  if (next !== undefined && next.deadLetter !== null) return null;
+  const queues = deadLetterQueuesOf(source, await describe());
+  return queues.length === 0 && next !== undefined && readConsumerLetter(next.rawHeaders) !== null ? null : queues;
 }
 
 function deadLetterQueuesOf(
@@ -48,9 +54,9 @@ export async function redrive(
   if (options.onProgress !== undefined) checkFunction('onProgress', options.onProgress);
   const max = options.max === undefined ? Infinity : integer('max', options.max, 1, Number.MAX_SAFE_INTEGER);
   const conditions = options.where === undefined ? [] : [`(${text('where', options.where)})`];
-  const isHolder = await holdsDeadLetters(kafka, source);
-  const queues = isHolder ? [source.topic] : deadLetterQueuesOf(source, await describe());
-  const filter = [...(isHolder ? [] : [originFilter(source)]), ...conditions].join(' AND ') || undefined;
+  const holders = await holdersFor(kafka, source, describe);
+  const queues = holders ?? [source.topic];
+  const filter = [...(holders === null ? [] : [originFilter(source)]), ...conditions].join(' AND ') || undefined;
   const total = { redriven: 0, skipped: 0 };
   const admin = new MessageAdmin(kafka);
   for (const queue of queues) {

@@ -5,6 +5,7 @@
  */
 import type { LogRecord, RecordHeader } from '../../../../storage/batch/index.ts';
 import {
+  CONSUMER_LETTER_PREFIX as PREFIX,
   DEAD_LETTER_CONFIGS,
   defaultDeadLetterTopic,
   errorSummary,
@@ -12,18 +13,21 @@ import {
   isAsserted,
   textHeader,
 } from '../../../message/index.ts';
+import { ClientError } from '../../client-error.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
+import { bytesOf } from '../../open-batches.ts';
 import type { OutgoingRecord, Producer } from '../../producer.ts';
 import { CommitCall } from '../../queue/commit-call.ts';
 import { CommitSessions } from '../../queue/commit-sessions.ts';
-import { createIfMissing } from '../../queue/declare.ts';
+import { applyConfigs, createIfMissing } from '../../queue/declare.ts';
 import { describeError } from '../../queue/thrown-error.ts';
 import { messageId, sendRecord } from '../message.ts';
 import type { CallSource, Failure, PositionOwner } from './handler-call.ts';
 
-const PREFIX = 'dead-letter-';
-/** The source topic may allow larger messages than a new queue does. */
-const CONFIGS = { ...DEAD_LETTER_CONFIGS, 'queue.mode': 'queue', 'max.message.bytes': String(32 << 20) };
+/** The source topic may allow larger messages than a new queue does, and a letter is not compressed. */
+const BYTES_MAX = 32 << 20;
+const SIZE_CONFIG = { 'max.message.bytes': String(BYTES_MAX) };
+const CONFIGS = { ...DEAD_LETTER_CONFIGS, 'queue.mode': 'queue', ...SIZE_CONFIG };
 
 export interface DeadLetterPlan {
   readonly group: string;
@@ -69,9 +73,16 @@ export class DeadLetters {
     };
     try {
       await createIfMissing(this.#kafka, { name, partitions: 1, replicationFactor: null, configs: CONFIGS });
-      if (source.acks.isRequired && typeof source.owner !== 'string')
-        await this.#commit(letter, source.owner, record.offset + 1);
-      else await sendRecord(this.#producer, letter);
+      const send = (): Promise<unknown> =>
+        source.acks.isRequired && typeof source.owner !== 'string'
+          ? this.#commit(letter, source.owner, record.offset + 1)
+          : sendRecord(this.#producer, letter);
+      await send().catch(async (refusal: unknown) => {
+        const isTooLarge = refusal instanceof ClientError && refusal.code === 'MESSAGE_TOO_LARGE';
+        if (!isTooLarge || queue !== null || bytesOf({ ...record, ...letter }) >= BYTES_MAX) throw refusal;
+        await this.#enlarge(name, refusal);
+        return send();
+      });
       return null;
     } catch (cause) {
       const reason = describeError(cause).message;
@@ -79,6 +90,13 @@ export class DeadLetters {
         error: new Error(`cannot move message ${origin} to the dead-letter queue ${name}: ${reason}`, { cause }),
       };
     }
+  }
+
+  /** A worker for the letters usually creates the queue first, with the default limit. */
+  #enlarge(topic: string, refusal: ClientError): Promise<void> {
+    return applyConfigs(this.#kafka, { topic }, SIZE_CONFIG).catch((cause: unknown) => {
+      throw new Error(`${refusal.message}; cannot raise max.message.bytes: ${describeError(cause).message}`, { cause });
+    });
   }
 
   async #commit(letter: OutgoingRecord, owner: PositionOwner, offset: number): Promise<void> {
