@@ -8,7 +8,7 @@
  * from feature level 5; below, it is all replicas but those being added. Views use `countingReplicas`.
  */
 import { offset, term } from '../../../raft/index.ts';
-import type { DirectoryId, Incarnation, LogPosition, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
+import type { DirectoryId, Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { AutopilotState, TopicPlacement } from './autopilot-types.ts';
@@ -19,6 +19,7 @@ import type { Mirrors } from './mirrors.ts';
 import type { NodeSettings } from './node-settings-types.ts';
 import { PersistentMap } from './persistent-map.ts';
 import type { ForcedQuorum, Rescue } from './rescue.ts';
+import type { ReportedVoters } from './voter-codec.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
 import type { ClusterEvent } from './cluster-events.ts';
@@ -29,6 +30,8 @@ import type { SchemaState } from './schemas/state.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
 import type { ImportOwner } from './topic-import.ts';
+
+export type { ReportedVoters };
 
 /** A registered broker. */
 export interface Broker {
@@ -77,12 +80,6 @@ export interface LossyReplica extends MatchedTerm {
   readonly failed: boolean;
   /** It was in the ISR or the ELR until it restarted or failed, and nothing has committed since. From feature level 6. */
   readonly wasEligible?: true;
-}
-
-/** The voters of a quorum partition at a committed position of its log, as its leader reported them. */
-export interface ReportedVoters {
-  readonly voters: readonly Voter[];
-  readonly position: LogPosition;
 }
 
 /** While it lasts, `Partition.replicas` holds the old and the new replicas. */

@@ -1,8 +1,13 @@
 /** Converts voters to and from the protobuf messages of metadata records and snapshots. */
 import { directoryId, nodeId, offset, term } from '../../../raft/index.ts';
-import type { Voter } from '../../../raft/index.ts';
+import type { LogPosition, Voter } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';
-import type { ReportedVoters } from './image.ts';
+
+/** The voters of a quorum partition at a committed position of its log, as its leader reported them. */
+export interface ReportedVoters {
+  readonly voters: readonly Voter[];
+  readonly position: LogPosition;
+}
 
 type ReportedMessage = flotilla.metadata.ReportedVoters.$Properties;
 

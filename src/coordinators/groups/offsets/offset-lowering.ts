@@ -7,12 +7,14 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
-import type { Timer } from '../../../../storage/index.ts';
+import type { Clock, Timer } from '../../../../storage/index.ts';
 import { lastLossTerm } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
+import type { WireCodec } from '../../../kafka-wire/index.ts';
+import type { LogSink } from '../../../platform/ports/index.ts';
 import { inBatches, recordBytes } from '../../log/index.ts';
-import type { NamedOffset } from '../coordinator-image.ts';
-import type { CoordinatorPartition } from '../coordinator-partition.ts';
+import type { PartitionWriter } from '../../log/index.ts';
+import type { CoordinatorImage, NamedOffset, RecordName } from '../coordinator-image.ts';
 import { offsetRecord } from '../coordinator-record.ts';
 import { RESET_MARK, ROCKETMQ_MARK } from './offset-expiry.ts';
 
@@ -40,8 +42,21 @@ interface Loss {
   readonly leader: NodeId | null;
 }
 
+/** What it needs of its coordinator partition. */
+interface Owner {
+  readonly image: CoordinatorImage;
+  readonly writer: PartitionWriter<RecordName>;
+  readonly options: {
+    readonly clock: Clock;
+    readonly codec: WireCodec;
+    readonly sink: LogSink;
+    readonly settings: { readonly rewriteBatchBytes: number };
+  };
+  unavailable(): number;
+}
+
 export class OffsetLowering {
-  readonly #owner: CoordinatorPartition;
+  readonly #owner: Owner;
   readonly #sources: LoweringSources;
   /** The groups with outdated commits. Null: they must be searched for. */
   #groups: Set<string> | null = null;
@@ -50,7 +65,7 @@ export class OffsetLowering {
   #asking: Promise<void> | null = null;
   #timer: Timer | null = null;
 
-  constructor(owner: CoordinatorPartition, sources: LoweringSources) {
+  constructor(owner: Owner, sources: LoweringSources) {
     this.#owner = owner;
     this.#sources = sources;
   }
