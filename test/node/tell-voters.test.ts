@@ -15,7 +15,7 @@ function told(tell: (sink: LogSink) => void): readonly unknown[] {
 
 it('a node without a controller names the voters that it does not reach', () => {
   expect(told((sink) => tellWaiting(configured, (node) => node === 2, sink))).toEqual([
-    { missing: '1@10.0.0.1:9192 3@10.0.0.3:9192' },
+    { missing: '1@10.0.0.1:9192 3@10.0.0.3:9192', next: expect.stringContaining('flotilla cluster rescue') },
   ]);
 });
 
