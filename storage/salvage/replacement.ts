@@ -8,9 +8,12 @@
  */
 import { logsPath, QUEUE_INDEX_DIRECTORY, QUEUE_TRACE_DIRECTORY, RESCUE_DIRECTORY } from '../data/data-directory.ts';
 import { QUARANTINE_NAME } from '../data/quarantine.ts';
+import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
+import { listData } from '../system-entries.ts';
 
 const ENTRIES = ['meta', 'journal', 'logs', QUEUE_INDEX_DIRECTORY, QUEUE_TRACE_DIRECTORY];
+const WORK_ENTRIES = ['building', 'ready', 'moving', 'plan.json'];
 
 /** All methods reject with the disk's error. */
 export class DirectoryReplacement {
@@ -38,8 +41,24 @@ export class DirectoryReplacement {
     return isCommitted ? this.#disk.readFile(`${this.#work}/plan.json`) : null;
   }
 
+  /** The name of something in `rescue/` that no replacement has put there, and that `clear` would delete. */
+  async foreignEntry(): Promise<string | null> {
+    const entries = (await this.#disk.exists(this.#work)) ? await listData(this.#disk, this.#work) : [];
+    return entries.find(({ name }) => !WORK_ENTRIES.includes(name))?.name ?? null;
+  }
+
+  /** The path of an entry that is on another volume, and so cannot be moved. */
+  async mountedEntry(): Promise<string | null> {
+    const device = await this.#disk.deviceOf?.(this.#directory);
+    for (const path of ENTRIES.map((name) => `${this.#directory}/${name}`))
+      if ((await this.#disk.exists(path)) && (await this.#disk.deviceOf?.(path)) !== device) return path;
+    return null;
+  }
+
   /** Removes what an attempt has left that was not committed, or is complete. */
   async clear(): Promise<void> {
+    // Another process has committed it, so it may hold the old contents.
+    if ((await this.committed()) !== null) throw new DiskError('exists', this.#work, 'another rescue is unfinished');
     await this.#disk.removeTree(this.#work);
     await this.#disk.syncDirectory(this.#directory);
   }

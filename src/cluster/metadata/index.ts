@@ -210,7 +210,7 @@ export { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, endBeforeGaps, gapsOf, PARTITION_GAP
 export type { Gap } from './gaps.ts';
 export { isInRacks, preferredRacks, preferredReplicas } from './preferred-leaders.ts';
 export { PREFERRED_RACKS } from './rack-list.ts';
-export { awaitsRescueElection, isBeyond, mayLoseRecords, runningRescue } from './rescue.ts';
+export { awaitsRescueElection, isBeyond, mayHoldRescueLoss, mayLoseRecords, runningRescue } from './rescue.ts';
 export type { ForcedQuorum, OffsetSpan, Rescue, RescuedPartition } from './rescue.ts';
 export { isReplacedDirectory, lostDirectoriesAfter } from './lost-directories.ts';
 export { lastLossTerm } from './loss-terms.ts';

@@ -74,6 +74,12 @@ export function runningRescue({ rescue }: HasRescue): Rescue | null {
   return waits || partitions.some((each) => each.needsElection || each.needsRepair) ? rescue : null;
 }
 
+/** Whether the last rescue counted `node` as lost, and gave up records of this partition that it may still have. */
+export function mayHoldRescueLoss({ rescue }: HasRescue, node: NodeId, topicId: string, index: number): boolean {
+  if (rescue?.lost.includes(node) !== true) return false;
+  return rescue.partitions.some((each) => each.topicId === topicId && each.partition === index && mayLoseRecords(each));
+}
+
 const held = new WeakMap<Rescue, ReadonlySet<string>>();
 
 export function awaitsRescueElection({ rescue }: HasRescue, topicId: string, index: number): boolean {

@@ -15,10 +15,11 @@ import type { SalvagedLog } from '../salvage/copy-logs.ts';
 import { foundQuorum } from '../salvage/salvage-machine.ts';
 import type { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
 import { openDataDirectory } from '../start-node.ts';
-import { encodeInterrupted } from './directories.ts';
+import { clearAbandoned, encodeInterrupted } from './directories.ts';
 import type { SurvivorDirectory } from './directories.ts';
+import { historyOf, termsOf } from './history.ts';
 import { setRescueNote } from './note.ts';
-import type { RescuePlan } from './plan.ts';
+import type { PlannedPartition, RescuePlan } from './plan.ts';
 import { Refusal } from './refusal.ts';
 
 /** The directory of the new voter may not exist yet. No peer has this one. */
@@ -26,7 +27,7 @@ const ANOTHER_DIRECTORY = directoryId('rescued');
 
 export async function applyInPlace(plan: RescuePlan, survivor: SurvivorDirectory): Promise<void> {
   const { ports, config } = survivor;
-  await new DirectoryReplacement(ports.disk, config.dataDirectory).clear();
+  await clearAbandoned(survivor);
   await withStore(survivor, config.dataDirectory, async (store) => {
     await setRescueNote(store, { plan, isUnfinished: true });
     if (store.identity.isReplaced === true) await store.setReplaced(false);
@@ -43,16 +44,21 @@ export async function applyInPlace(plan: RescuePlan, survivor: SurvivorDirectory
   });
 }
 
-/** `metadata` is given for the node that becomes the only voter. */
+/** `metadata` is given for the node that becomes the only voter. `metadataDirectory` has the survivor's own. */
 export async function applyBySalvage(
   plan: RescuePlan,
   survivor: SurvivorDirectory,
   metadata: SalvagedMetadata | null,
+  metadataDirectory: string,
 ): Promise<void> {
   const { ports, config } = survivor;
   const replacement = new DirectoryReplacement(ports.disk, config.dataDirectory);
-  await replacement.clear();
+  await clearAbandoned(survivor);
   const source = await DamagedDirectory.open(ports.disk, config.dataDirectory);
+  const relative = (path: string): string => path.slice(config.dataDirectory.length);
+  const original = `${metadataDirectory}/`.startsWith(`${config.dataDirectory}/`)
+    ? `.${relative(replacement.originalPath(plan.id))}${relative(metadataDirectory)}`
+    : metadataDirectory;
   await withStore(survivor, replacement.building, async (store) => {
     // Hole marks need format 5.
     await store.setFeatureLevel(Math.max(FeatureLevel.V5, plan.featureLevel));
@@ -65,7 +71,7 @@ export async function applyBySalvage(
       metadata.complete(config.node, logs, []);
       await foundQuorum(store, { ...metadata.image, featureLevel: plan.featureLevel }, ports, plan.metadata.newTerm);
     } else if (plan.clusterId !== null) await store.setClusterId(plan.clusterId);
-    await setRescueNote(store, { plan, ...(metadata === null && { original: replacement.originalPath(plan.id) }) });
+    await setRescueNote(store, { plan, original });
   });
   await replacement.commit(encodeInterrupted(config.node, plan));
   await replacement.finish(plan.id);
@@ -88,19 +94,26 @@ async function withStore(
   }
 }
 
-/** Prepares the logs of which this node has the best copy. */
+/** Prepares the logs of which this node has the best copy, and undoes an earlier attempt's forced quorum in the others. */
 async function preparePartitions({ partitions }: RescuePlan, store: Store, ports: Ports): Promise<void> {
   const flushes = new Map(store.groups.map(({ group, flush }) => [group, flush]));
-  const prepare = async (planned: RescuePlan['partitions'][number]): Promise<void> => {
-    const { topic: name, topicId: id, partition, logStart } = planned;
+  const open = async ({ topic: name, topicId: id, partition }: PlannedPartition): Promise<ReplicaLog> => {
     const group = partitionGroup(id, partition);
     const settings = { ...PLAIN_LOG, flush: flushes.get(group) ?? 'always' };
-    const log = usable(await store.openLog(group, logDirectory({ name, id }, partition), settings));
-    if (log.logStart < logStart && logStart <= log.logEnd) await persist(log, { logStart: offset(logStart) });
-    if (planned.isForced) await force(log, planned.term + TERM_JUMP, selfOf(store), ports);
+    return usable(await store.openLog(group, logDirectory({ name, id }, partition), settings));
   };
-  for (const each of partitions)
-    if (each.best === store.identity.node && (each.isForced || each.logStart > 0)) await prepare(each);
+  for (const planned of partitions) {
+    const { topicId, partition, best, logStart, isForced } = planned;
+    if (best === store.identity.node && (isForced || logStart > 0)) {
+      const log = await open(planned);
+      if (log.logStart < logStart && logStart <= log.logEnd) await persist(log, { logStart: offset(logStart) });
+      if (isForced) await force(log, planned.term + TERM_JUMP + 1, selfOf(store), ports);
+    } else if (best !== null && isForced && flushes.has(partitionGroup(topicId, partition))) {
+      const log = await open(planned);
+      if (historyOf(termsOf(log.recovered), log.logEnd).isForced)
+        await force(log, planned.term + TERM_JUMP, { node: best, directory: ANOTHER_DIRECTORY }, ports);
+    }
+  }
 }
 
 function selfOf({ identity: { node, directory } }: Store): Voter {

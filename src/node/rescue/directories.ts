@@ -34,6 +34,8 @@ export interface RescueSource {
 export interface SurvivorDirectory {
   readonly ports: Ports;
   readonly config: NodeConfig;
+  /** The id of its first worker. */
+  readonly machine: number;
   /** Its contents as a start would find them, or why the key-value store cannot be read. */
   readonly preview: Pick<Ports, 'disk' | 'keyValues'> | string;
   /** The plan whose replacement of the contents was interrupted. Nothing else can be read until it is finished. */
@@ -59,11 +61,35 @@ export async function finishReplacements(sources: readonly RescueSource[]): Prom
     const workers = await existingWorkers(ports.disk, directory);
     for (const worker of 'kind' in workers ? [] : [0, ...workers]) {
       const path = workerDirectory(directory, worker);
-      const replacement = new DirectoryReplacement(ports.disk, path);
+      const replacement = await replacementOf(ports, path);
       const committed = await replacement.committed();
       if (committed !== null) await replacement.finish(decodeInterrupted(ports, path, committed).interrupted.id);
     }
   }
+}
+
+/** Removes what an interrupted rescue has built. One that still runs holds the lock of its new directory. */
+export async function clearAbandoned({ ports, config: { dataDirectory } }: SurvivorDirectory): Promise<void> {
+  const replacement = await replacementOf(ports, dataDirectory);
+  const store = `${replacement.building}/meta`;
+  try {
+    if (await ports.disk.exists(store)) await (await ports.keyValues.openKeyValue(store)).close();
+  } catch (error) {
+    if (!(error instanceof KeyValueError)) throw error;
+    if (error.kind === 'locked') throw new Refusal(`another rescue of ${dataDirectory} is running`, 'wait for it', 78);
+  }
+  await replacement.clear();
+}
+
+async function replacementOf({ disk }: Ports, path: string): Promise<DirectoryReplacement> {
+  const replacement = new DirectoryReplacement(disk, path);
+  const foreign = await replacement.foreignEntry();
+  if (foreign === null) return replacement;
+  throw new Refusal(
+    `${path}/rescue holds ${JSON.stringify(foreign)}, which is not Flotilla's`,
+    'move it out of the data directory',
+    78,
+  );
 }
 
 export function encodeInterrupted(node: NodeId, plan: RescuePlan): Uint8Array {
@@ -90,7 +116,7 @@ async function directoriesOf(source: RescueSource): Promise<readonly SurvivorDir
     throw new Refusal(`${directory} has data of node ${other}, not of node ${machine}`, 'correct the id or the path');
   return opened.map(({ worker, preview, interrupted }) => {
     const config = configOf(source, workerNodeId(machine, worker), workerDirectory(directory, worker));
-    return { ports, config, preview, interrupted };
+    return { ports, config, machine, preview, interrupted };
   });
 }
 
@@ -100,7 +126,7 @@ async function look(
   path: string,
 ): Promise<(Pick<SurvivorDirectory, 'preview' | 'interrupted'> & { readonly node: NodeId | null }) | null> {
   const { disk } = ports;
-  const committed = await new DirectoryReplacement(disk, path).committed();
+  const committed = await (await replacementOf(ports, path)).committed();
   if (committed !== null) return { preview: 'a rescue is unfinished', ...decodeInterrupted(ports, path, committed) };
   if (!(await disk.exists(logsPath(path)))) return null;
   const owner = await ownerOfDirectory(disk, path);

@@ -72,15 +72,16 @@ export interface Elector {
 /**
  * The newest log that can win an ordinary election among `electors`, and so has all committed records. Null if there is none.
  * A majority from before a jump to `latestTerm` does not count: another quorum has gone on without it.
+ * Nor does one beside a forced voters entry, whose node would elect itself in a higher term.
  */
 export function electable<Each extends Elector>(electors: readonly Each[], latestTerm: number): Each | null {
-  const usable = electors.filter(({ history }) => !history.isForced);
+  if (electors.some(({ history }) => history.isForced)) return null;
   const canWin = ({ self, history, voters }: Each): boolean => {
-    const votes = usable.filter(
+    const votes = electors.filter(
       (other) => includesVoter(voters, other.self) && compareHistories(other.history, history) <= 0,
     );
     return includesVoter(voters, self) && votes.length >= majorityOf(voters);
   };
-  const [newest] = usable.filter(canWin).sort((left, right) => compareHistories(right.history, left.history));
+  const [newest] = electors.filter(canWin).sort((left, right) => compareHistories(right.history, left.history));
   return newest === undefined || latestTerm - newest.history.term >= ID_MARGINS.term ? null : newest;
 }

@@ -49,7 +49,7 @@ export async function inspect(survivor: SurvivorDirectory): Promise<Inspection> 
   const store = await openPreview(survivor);
   const note = typeof store === 'string' ? null : rescueNote(store.identity);
   const isUnjoined = typeof store !== 'string' && store.standing.registered === null;
-  const original = isUnjoined ? note?.original : undefined;
+  const original = isUnjoined ? note?.original?.replace(/^\.(?=\/)/, () => directory) : undefined;
   const hasOriginal = original !== undefined && (await ports.disk.exists(logsPath(original)));
   const metadataDirectory = hasOriginal ? original : directory;
   const started = typeof store === 'string' ? store : await readStore(store);
@@ -60,7 +60,9 @@ export async function inspect(survivor: SurvivorDirectory): Promise<Inspection> 
     throw new Refusal(`${directory} is at feature level ${metadata.featureLevel}`, 'use the version that wrote it');
   const digest = digestOf(ports, { directoryId, incarnations, metadata, logs });
   const freeBytes = Math.min(await ports.disk.freeBytes(directory), Number.MAX_SAFE_INTEGER);
-  return { report: { node: config.node, directory, digest, freeBytes, ...contents }, note, metadataDirectory };
+  const report = { node: config.node, directory, digest, freeBytes, ...contents };
+  // A plan that was applied before the damage does not cover it.
+  return { report, note: typeof started === 'string' ? null : note, metadataDirectory };
 }
 
 /** The store, or why it is damaged. */

@@ -9,7 +9,7 @@ export type RescueNote = {
   readonly plan?: RescuePlan;
   /** The plan is only partly applied, so the node must not start. */
   readonly isUnfinished?: true;
-  /** Of a salvaged directory that has no metadata: the directory that has it. */
+  /** Of a salvaged directory: the one that has its metadata. It starts with `./` if it is inside, because both may be moved. */
   readonly original?: string;
   /** Where that metadata ended. Absent if its loss was accepted. */
   readonly metadata?: { readonly end: number; readonly term: number };

@@ -8,6 +8,7 @@
 import { present } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { DamagedDirectory, DirectoryReplacement, logsPath } from '../../../storage/index.ts';
+import { workerNodeId } from '../../config/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { isListening } from '../recover-quorum.ts';
@@ -15,7 +16,7 @@ import { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
 import type { StartRefused } from '../start-node.ts';
 import { applyBySalvage, applyInPlace } from './apply-plan.ts';
 import { haveParted } from './choose-metadata.ts';
-import { findDirectories, finishReplacements } from './directories.ts';
+import { clearAbandoned, findDirectories, finishReplacements } from './directories.ts';
 import type { RescueSource, SurvivorDirectory } from './directories.ts';
 import { inspect, salvagedMetadataOf } from './inspect.ts';
 import type { Inspection } from './inspect.ts';
@@ -82,9 +83,11 @@ async function rescue(sources: readonly RescueSource[], options: RescueOptions):
     (isRepeatable ? begunPlan(survivors) : null) ??
     withId(ports, makePlan([...(await reportsOf(survivors, options)), ...remote], options.metadataOf));
   for (const survivor of survivors) refuseChanged(plan, survivor);
+  refuseMissingWorker(plan, survivors);
   const remaining = survivors.filter((survivor) => !isDone(plan, survivor));
   await refuseRunning(ports, plan, remaining);
   if (!options.apply) return { plan, applied: false };
+  await refuseMountedEntries(plan, remaining);
   await refuseWithoutSpace(plan, remaining);
   // The new voter comes first: it may need the metadata of the other directories.
   const isVoter = ({ config }: Survivor): boolean => plan.metadata.isForced && config.node === plan.metadata.node;
@@ -92,11 +95,10 @@ async function rescue(sources: readonly RescueSource[], options: RescueOptions):
     if (plannedFor(plan, survivor)?.damage === null) await applyInPlace(plan, survivor);
     else {
       const metadata = isVoter(survivor) ? await plannedMetadata(plan, survivor, survivors, options) : null;
-      await applyBySalvage(plan, survivor, metadata);
+      await applyBySalvage(plan, survivor, metadata, present(survivor.inspection, 'an inspection').metadataDirectory);
     }
   }
-  for (const { ports: own, config } of survivors)
-    await new DirectoryReplacement(own.disk, config.dataDirectory).clear();
+  for (const survivor of survivors) await clearAbandoned(survivor);
   return { plan, applied: true };
 }
 
@@ -217,6 +219,18 @@ function refuseChanged(plan: RescuePlan, survivor: Survivor): void {
   );
 }
 
+function refuseMissingWorker(plan: RescuePlan, local: readonly Survivor[]): void {
+  for (const { node, directory } of plan.survivors) {
+    const worker = Number(/\/workers\/(\d+)$/.exec(directory)?.[1] ?? 0);
+    const isHere = local.some(({ machine }) => workerNodeId(machine, worker) === node);
+    if (isHere && !local.some(({ config }) => config.node === node))
+      throw new Refusal(
+        `${directory} has no data, but the plan counts node ${node} as a survivor`,
+        'mount it, or write new reports on all machines and make a new plan',
+      );
+  }
+}
+
 /** A second quorum beside one that still runs would split the cluster. */
 async function refuseRunning(ports: Ports, plan: RescuePlan, local: readonly Survivor[]): Promise<void> {
   const isLocal = (node: NodeId): boolean => local.some(({ config }) => config.node === node);
@@ -231,12 +245,24 @@ async function refuseRunning(ports: Ports, plan: RescuePlan, local: readonly Sur
   );
 }
 
+async function refuseMountedEntries(plan: RescuePlan, survivors: readonly Survivor[]): Promise<void> {
+  for (const { ports, config } of survivors.filter((each) => plannedFor(plan, each)?.damage !== null)) {
+    const mounted = await new DirectoryReplacement(ports.disk, config.dataDirectory).mountedEntry();
+    if (mounted !== null)
+      throw new Refusal(
+        `${mounted} is on another volume, so ${config.dataDirectory} cannot be rebuilt in place`,
+        'copy the directory to one volume with `cp -aL`, and rescue it there',
+        78,
+      );
+  }
+}
+
 async function refuseWithoutSpace(plan: RescuePlan, survivors: readonly Survivor[]): Promise<void> {
   const needed = new Map<Ports['disk'], Map<number, number>>();
   for (const survivor of survivors) {
     const [{ disk }, path] = [survivor.ports, survivor.config.dataDirectory];
     // An interrupted copy may still take the space.
-    await new DirectoryReplacement(disk, path).clear();
+    await clearAbandoned(survivor);
     const devices = needed.get(disk) ?? new Map<number, number>();
     const device = (await disk.deviceOf?.(path)) ?? 0;
     const bytes = (devices.get(device) ?? 0) + (plannedFor(plan, survivor)?.neededBytes ?? 0);

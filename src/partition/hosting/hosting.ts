@@ -32,7 +32,13 @@ import type {
   WorkBudget,
 } from '../../../storage/index.ts';
 import { RESET_TERM_JUMP } from '../../cluster/controller/index.ts';
-import { commitIsrSize, isOfflineReplica, replicationFactorOf, topicChanges } from '../../cluster/metadata/index.ts';
+import {
+  commitIsrSize,
+  isOfflineReplica,
+  replicationFactorOf,
+  topicChanges,
+  mayHoldRescueLoss,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../../cluster/metadata/index.ts';
 import { isRegistered } from '../../cluster/serving/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
@@ -668,7 +674,8 @@ export class Hosting {
       if (index === '') continue;
       const record = image.topicsById.get(topicId)?.partitions[Number(index)];
       if (record?.replicas.includes(this.#options.self) === true) continue;
-      if (this.#options.metadataTruncated?.() === true) {
+      const mayBeOnlyCopy = record !== undefined && mayHoldRescueLoss(image, this.#options.self, topicId, record.index);
+      if (mayBeOnlyCopy || this.#options.metadataTruncated?.() === true) {
         this.#after(group, async () => {
           const log = await this.#options.openLog(group, directory, PLAIN_LOG);
           if ((await quarantineRecords(log)) && !this.#entries.has(group)) this.#delete(group);
