@@ -285,6 +285,10 @@ export class RequestMemory {
     this.large = new Pool(maxBytes / 2, this);
   }
 
+  get bytesMax(): number {
+    return this.#ordinary.max + this.large.max;
+  }
+
   get bytes(): number {
     return this.#ordinary.bytes + this.large.bytes;
   }

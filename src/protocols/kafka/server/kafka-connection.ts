@@ -30,7 +30,7 @@ import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
-import { LeftRequests, runsAfterDisconnect, settlesMessages } from './left-requests.ts';
+import { failureOf, LeftRequests, runsAfterDisconnect, settlesMessages } from './left-requests.ts';
 import type { LeftRequestsByClient } from './left-requests.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
 import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
@@ -243,10 +243,13 @@ export class KafkaConnection implements Session<Buffer> {
     this.#throttle.close();
     for (const turn of this.#turns.splice(0)) {
       const { name } = turn.handler.api.schema;
-      if (hasLeft && turn.result === null && runsAfterDisconnect(turn.handler)) left.push(turn);
+      const isWanted = hasLeft && turn.result === null && runsAfterDisconnect(turn.handler);
+      if (isWanted && (turn.started || !this.#options.leftRequests.isFull)) left.push(turn);
       else if (!turn.started) {
         this.#account.release(turn.bytes);
-        if (hasLeft && COORDINATOR_WRITES.has(name)) this.#connection.reportDrop(`its ${name} request had not started`);
+        if (isWanted) this.#connection.reportDrop('the request buffer is full');
+        else if (hasLeft && COORDINATOR_WRITES.has(name))
+          this.#connection.reportDrop(`its ${name} request had not started`);
       }
     }
     if (left.length > 0) this.#runLeftRequests(left);
@@ -271,7 +274,11 @@ export class KafkaConnection implements Session<Buffer> {
       this.#left?.abandon();
       this.#connection.reportDrop('the node is shutting down');
     };
-    const onStarted = (): void => void leftRequests.onStop.delete(drop);
+    const bytes = turns.reduce((sum, turn) => sum + (turn.started ? 0 : turn.bytes), 0);
+    const onStarted = (): void => {
+      if (leftRequests.onStop.delete(drop)) leftRequests.bytes -= bytes;
+    };
+    leftRequests.bytes += bytes;
     this.#left = new LeftRequests(turns, { yields, start: (turn) => this.#start(turn), onStarted });
     leftRequests.onStop.add(drop);
     leftRequests.add(this.#client, this.#left.settled);
@@ -452,7 +459,7 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   #settle(turn: Turn, result: HandlerResult<unknown>): void {
-    if (this.#closed) return this.#left?.onFinished(turn);
+    if (this.#closed) return this.#settleLeft(turn, result);
     const { handler, context, correlationId } = turn;
     if (result.kind === 'response' && !handler.pipelined && correlationId !== null && turn.frame === undefined) {
       const { codec } = this.#options;
@@ -469,6 +476,13 @@ export class KafkaConnection implements Session<Buffer> {
     if (this.#closed) return;
     if (this.#session.failed) return this.#connection.close(LOGIN_FAILED);
     this.#resume();
+  }
+
+  /** Its client cannot be told of a failure, so the operator is. */
+  #settleLeft(turn: Turn, result: HandlerResult<unknown>): void {
+    const failure = this.#left?.isRunning(turn) === true ? failureOf(turn.handler, result) : null;
+    if (failure !== null) this.#connection.reportDrop(failure);
+    this.#left?.onFinished(turn);
   }
 
   async #settleLarge(

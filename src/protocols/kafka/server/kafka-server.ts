@@ -31,7 +31,7 @@ export class KafkaServer {
       limits,
       clock: clients.clock,
       latency: this.latency,
-      leftRequests: new LeftRequestsByClient(),
+      leftRequests: new LeftRequestsByClient(clients.requests.bytesMax),
     };
     this.#listener = clients.listener({
       protocol: 'kafka',

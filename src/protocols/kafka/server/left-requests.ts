@@ -4,7 +4,9 @@
  * Sends, acknowledgements and offset commits still run, in order. Reads have nobody to respond to. A transaction's requests to its
  * coordinator are dropped, because its producer may have reconnected, and a late EndTxn would then end its next transaction.
  */
-import type { ApiHandler } from './api-handler.ts';
+import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
+import type { ProduceResponse } from '../../../kafka-wire/index.ts';
+import type { ApiHandler, HandlerResult } from './api-handler.ts';
 
 /** Besides the pipelined APIs. ShareFetch carries acknowledgements. */
 const STILL_RUN: ReadonlySet<string> = new Set(['OffsetCommit', 'ShareAcknowledge', 'ShareFetch']);
@@ -17,6 +19,19 @@ export function runsAfterDisconnect({ pipelined, api }: ApiHandler): boolean {
 
 export function settlesMessages({ api }: ApiHandler): boolean {
   return SETTLEMENTS.has(api.schema.name);
+}
+
+/** Why a request has failed, in whole or in part; null if it has not. A batch that was stored before has not. */
+export function failureOf({ api }: ApiHandler, result: HandlerResult<unknown>): string | null {
+  if (result.kind !== 'response') return result.kind === 'close' ? result.reason : null;
+  const codes =
+    api.schema === API_TABLE.produce.schema
+      ? (result.body as ProduceResponse).responses.flatMap((topic) =>
+          topic.partitionResponses.map((each) => each.errorCode),
+        )
+      : [(result.body as { readonly errorCode?: number }).errorCode ?? 0];
+  const code = codes.find((each) => each !== 0 && each !== errorCode('DUPLICATE_SEQUENCE_NUMBER'));
+  return code === undefined ? null : `its ${api.schema.name} request failed with code ${code}`;
 }
 
 interface Request {
@@ -92,6 +107,17 @@ export class LeftRequestsByClient {
   readonly #unfinished = new Map<string, Set<Promise<void>>>();
   /** One for each connection whose left requests have not all started. */
   readonly onStop = new Set<() => void>();
+  /** Of those connections' requests. A closed connection cannot be paused, and no longer counts against the connection limit. */
+  bytes = 0;
+  readonly #bytesMax: number;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get isFull(): boolean {
+    return this.bytes >= this.#bytesMax;
+  }
 
   /** @param settled of a connection that has closed, or that is too full to be read and so may have closed unnoticed */
   add(client: string, settled: Promise<void>): void {

@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { API_TABLE, errorCode, FrameReader, readResponseHeader, WireCodec } from '../../../../src/kafka-wire/index.ts';
 import { produceHandler } from '../../../../src/protocols/kafka/handlers/index.ts';
+import { LeftRequestsByClient } from '../../../../src/protocols/kafka/server/left-requests.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../../../storage/batch/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';
 import { frameOf, gone, serverRig } from '../server/fake-connection.ts';
@@ -9,11 +10,11 @@ import { HandlerRig } from './handler-rig.ts';
 
 const { schema } = API_TABLE.produce;
 
-async function node() {
+async function node(leftRequests?) {
   const rig = new HandlerRig();
   const hosted = await rig.host(1, 0);
   const { clock } = rig;
-  const client = serverRig({ pendingRequestsMax: 64 }, [produceHandler(rig.broker)], { clock });
+  const client = serverRig({ pendingRequestsMax: 64 }, [produceHandler(rig.broker)], { clock, leftRequests });
   const scheduler = Scheduler.of(clock);
   let id = 0;
   const produce = ({ sequence, producerId = 7, acks = -1, timeoutMs = 1000, isLarge = false } = {}) => {
@@ -124,6 +125,31 @@ it('lets a connected producer go first once its oldest batch has waited for 10 s
   expect(budget.isOverdue()).toBe(true);
   gone(client, 'ended');
   expect(budget.isOverdue()).toBe(false);
+});
+
+it.each([
+  [999, 1],
+  [1000, 0],
+])('with %i of 1,000 bytes left by other clients, appends %i left batch', async (bytes, end) => {
+  const leftRequests = Object.assign(new LeftRequestsByClient(1000), { bytes });
+  const { client, produce, sendAndStarve, settle, logEnd } = await node(leftRequests);
+  const giveTurn = sendAndStarve(produce({ acks: 0 }));
+  gone(client, 'ended');
+  expect(leftRequests.isFull).toBe(true);
+  giveTurn();
+  await settle();
+  const isLogged = client.lines.join().includes('the request buffer is full');
+  expect([logEnd(), isLogged, leftRequests.bytes]).toEqual([end, end === 0, bytes]);
+});
+
+it.each([-1, 0])('logs a left batch with acks=%i whose partition has gone meanwhile', async (acks) => {
+  const { rig, client, produce, sendAndStarve, settle } = await node();
+  const giveTurn = sendAndStarve(produce({ acks }));
+  gone(client, 'ended');
+  rig.hosted.clear();
+  giveTurn();
+  await settle();
+  expect(client.lines.join()).toMatch(/requests of a disconnected client dropped.*failed with code 6/);
 });
 
 it('drops the batches behind a dropped one, although they have waited less', async () => {

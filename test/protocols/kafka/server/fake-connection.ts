@@ -142,7 +142,11 @@ export function metadataFrame(correlationId: number, name = 't'): Buffer {
 export function serverRig(
   limits: Partial<typeof LIMITS> = {},
   more: readonly ApiHandler[] = [],
-  shared: { readonly clock?: TestClock; readonly clients?: ClientServer } = {},
+  shared: {
+    readonly clock?: TestClock;
+    readonly clients?: ClientServer;
+    readonly leftRequests?: LeftRequestsByClient;
+  } = {},
 ): ServerRig {
   const clock = shared.clock ?? new TestClock();
   const connection = new FakeConnection();
@@ -167,7 +171,7 @@ export function serverRig(
   ];
   const options = {
     latency: new Map(),
-    leftRequests: new LeftRequestsByClient(),
+    leftRequests: shared.leftRequests ?? new LeftRequestsByClient(Infinity),
     codec,
     handlers: new Map(handlers.map((handler) => [handler.api.schema.key, handler])),
     limits: { ...LIMITS, ...limits },
