@@ -1,7 +1,7 @@
 /** A log becomes shorter, and its offsets are used again. These clusters run without the checkers, because they lose records. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
-import { AdminClient, GroupAdmin, Producer, ReassignmentAdmin } from '../../src/client/index.ts';
+import { AdminClient, GroupAdmin, openClient, Producer, ReassignmentAdmin } from '../../src/client/index.ts';
 import { recoverQuorum } from '../../src/node/index.ts';
 import { checkConsumers } from '../../src/operations/index.ts';
 
@@ -64,6 +64,53 @@ it('an unclean election lowers earlier commits once, although their coordinator 
   for (const node of [1, 3]) cluster.kill(node);
   await restart(1, 3);
   expect(await committed('beyond')).toBe(1000);
+});
+
+it.each([
+  ['before the loss', 20],
+  ['while the partition has no leader', 20],
+  ['while the partition has no leader', 80],
+  ['before the loss, and paused', 80],
+])('a consumer that has started %s gets all %i new records', async (when, count) => {
+  const { cluster, admin, send, commit, restart } = await start([2, 3], { configs: ONE_COPY });
+  await send(5);
+  cluster.kill(3);
+  await commit('g', await send(45));
+  const [client, handled] = [openClient(cluster.client('app'), () => undefined), []];
+  const consume = async () => {
+    const consumer = await cluster.wait(client.consume('t', ({ offset }) => void handled.push(offset), { group: 'g' }));
+    await cluster.run(5000);
+    return consumer;
+  };
+  const early = when.startsWith('before') ? await consume() : null;
+  if (when.endsWith('paused')) early.pause();
+  await cluster.run(1000);
+  cluster.kill(2);
+  await restart(3);
+  const consumer = early ?? (await consume());
+  await cluster.wait(admin.electLeader('t', 0, 'unclean'));
+  await send(count);
+  consumer.resume();
+  await cluster.run(15_000);
+  expect(handled).toEqual(Array.from({ length: count }, (_, at) => 5 + at));
+});
+
+it('a consumer that has handled the lost records gets the new ones', async () => {
+  const { cluster, admin, send, committed, restart } = await start([2, 3], { configs: ONE_COPY });
+  await send(5);
+  cluster.kill(3);
+  await send(45);
+  const [client, handled] = [openClient(cluster.client('app'), () => undefined), []];
+  await cluster.wait(client.consume('t', ({ offset }) => void handled.push(offset), { group: 'g', from: 'earliest' }));
+  await cluster.until(() => handled.length === 50, 20_000, 'the records');
+  await cluster.run(1000);
+  cluster.kill(2);
+  await restart(3);
+  await cluster.wait(admin.electLeader('t', 0, 'unclean'));
+  await send(20);
+  await cluster.run(15_000);
+  expect(handled.slice(50)).toEqual(Array.from({ length: 20 }, (_, at) => 5 + at));
+  expect(await committed('g')).toBeLessThanOrEqual(25);
 });
 
 it('a commit ahead of the log outlasts clean elections, and doctor reports it', async () => {

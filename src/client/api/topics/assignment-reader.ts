@@ -7,6 +7,7 @@ import { groupBy, partitionName, topicsOf } from '../../leader-requests.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
 import { headOf } from './fetch-buffer.ts';
 import type { CallSource } from './handler-call.ts';
+import { LoweredCommits } from './lowered-commits.ts';
 import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
 import { lookUpStarts } from './start-offsets.ts';
 import type { TopicSelection } from './topic-selection.ts';
@@ -20,6 +21,8 @@ export interface ReaderContext {
   /** For fetches alone: one that waits for records would delay heartbeats and commits on the same connection. */
   readonly fetcher: KafkaClient;
   readonly kafka: KafkaClient;
+  /** Null without one. */
+  readonly group: string | null;
   readonly selection: TopicSelection;
   readonly shared: RunnerContext;
   ownerOf(runner: PartitionRunner): CallSource['owner'];
@@ -34,6 +37,7 @@ export class AssignmentReader {
   readonly #runners: readonly PartitionRunner[];
   readonly #byTopic = new Map<string, PartitionRunner[]>();
   readonly #consumer: Consumer;
+  readonly #lowered: LoweredCommits | null;
   readonly #active = new Set<PartitionRunner>();
   /** When each unreadable partition is fetched again. */
   readonly #retryAt = new Map<PartitionRunner, number>();
@@ -50,6 +54,9 @@ export class AssignmentReader {
       ofTopic[runner.partition] = runner;
       this.#byTopic.set(runner.topic, ofTopic);
     }
+    const { kafka, fetcher, group } = context;
+    const onChecked = (): void => context.shared.onDrained();
+    this.#lowered = group === null ? null : new LoweredCommits({ kafka, fetcher, group, onChecked }, runners);
     this.#consumer = new Consumer(context.fetcher, {
       assignments: [],
       isolation: 'committed',
@@ -81,7 +88,7 @@ export class AssignmentReader {
       // Two nodes disagree about a topic, and one of them will soon catch up.
       if (this.#hasOtherTopic()) return await kafka.sleep(IDLE_MS);
       void this.#findStarts();
-      while (!context.mustEnd()) {
+      while (!context.mustEnd() && this.#lowered?.mustRejoin !== true) {
         this.#restart();
         const isFull = [...active].every((runner) => this.#takesNothing(runner));
         if (isFull) await shared.wakeup.wait(IDLE_MS);
@@ -103,7 +110,8 @@ export class AssignmentReader {
 
   #takesNothing(runner: PartitionRunner | undefined): boolean {
     if (runner === undefined) return false;
-    return runner.isFull || this.#context.selection.isPaused(runner) || this.#retryAt.has(runner);
+    if (runner.isFull || this.#context.selection.isPaused(runner) || this.#retryAt.has(runner)) return true;
+    return this.#lowered?.mustWait(runner) === true;
   }
 
   #push({ topic, partition, records }: ConsumedRecords): void {
@@ -111,9 +119,11 @@ export class AssignmentReader {
     const share = runner?.isIdle === true ? this.#context.shared.buffer.share(this.#runners.length) : null;
     const kept = share === null ? records : headOf(records, share);
     runner?.push(kept);
+    if (runner !== undefined && kept.length > 0) this.#lowered?.onRecords(runner);
     const dropped = records[kept.length];
     if (dropped === undefined) return;
     this.#consumer.remove(topic, partition);
+    if (runner !== undefined) this.#lowered?.onRemoved(runner);
     this.#consumer.add({ topic, partition, from: { offset: dropped.offset } });
   }
 
@@ -127,7 +137,10 @@ export class AssignmentReader {
       const { topic, partition, isIdle } = runner;
       const isPaused = context.selection.isPaused(runner);
       if (isPaused && isIdle) runner.cancel();
-      if (runner.isCancelled && active.delete(runner)) consumer.remove(topic, partition);
+      if (runner.isCancelled && active.delete(runner)) {
+        consumer.remove(topic, partition);
+        this.#lowered?.onRemoved(runner);
+      }
       if (!runner.isCancelled || !isIdle || isPaused || isWaiting || runner.lookup !== null) continue;
       runner.start(context.ownerOf(runner));
       active.add(runner);

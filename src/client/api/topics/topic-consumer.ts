@@ -375,6 +375,7 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     const context: ReaderContext = {
       fetcher: this.#fetcher,
       kafka: this.kafka,
+      group: this.#member?.credentials.group ?? null,
       selection: this.#plan.selection,
       shared: this.#context,
       ownerOf: (runner) => {
