@@ -78,6 +78,16 @@ describe('an empty node at the address of a member of another cluster', () => {
     expect(cluster.node(3).node.image().clusterId).not.toBe(clusterId);
   });
 
+  it('joins it as a sole voter if cluster.id names it', async () => {
+    const cluster = await started();
+    const { clusterId } = cluster.image();
+    cluster.kill(3);
+    cluster.machine(3).wipe();
+    cluster.configure(3, ['advertised.host=other3', 'voters=3@other3:9192', `cluster.id=${clusterId}`]);
+    cluster.launch(3);
+    await untilServes(cluster, 3, () => cluster.node(3));
+  });
+
   it('is not made a founder by empty voters that it does not list', async () => {
     const cluster = new SimCluster({ seed: 1, nodes: 3 });
     cluster.configure(3, ['advertised.host=other3', 'voters=1@other1:9192,2@other2:9192,3@other3:9192']);

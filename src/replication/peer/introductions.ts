@@ -30,7 +30,7 @@ export class Introductions {
     const own = `node ${hello.addressed} at ${formatAddress(advertised)}`;
     return {
       refusal: 'unknown-caller',
-      detail: `${own} has joined no cluster yet, and its own settings have not led it to the caller's`,
+      detail: `${own} has joined no cluster yet, and its own settings have not led it to the caller's; if it belongs there, set join`,
     };
   }
 }
