@@ -1,5 +1,6 @@
 /** What a rescue must not delete, and the states from which it must still lead out. */
 import { expect, it } from 'vitest';
+import { removeTreeAtRest } from '../../chaos/sim/index.ts';
 import { rescueCluster } from '../../src/node/index.ts';
 import { Disaster, MODES } from './rescue-rig.ts';
 
@@ -139,4 +140,26 @@ it.each([
   await disaster.expectHealthy();
   expect(cluster.image().topicsByName.has('invoices')).toBe(true);
   for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', 'late']);
+});
+
+it('replicates again what a salvaged copy lacks across a change of term', async () => {
+  const disaster = await Disaster.ofThree();
+  const { cluster } = disaster;
+  await disaster.stop();
+  await disaster.start(1, 2, 3);
+  await disaster.sendToBoth('late');
+  cluster.stopClients();
+  await cluster.run(500);
+  for (const node of [1, 2, 3]) await cluster.wait(cluster.stop(node));
+  disaster.damage(3);
+  const { disk } = cluster.machine(3);
+  removeTreeAtRest(disk, '/data/journal');
+  for (const path of disk.paths().filter((each) => /\/(orders|ledger)-.*\.batches$/.test(each)))
+    removeTreeAtRest(disk, path);
+  for (const topic of Object.keys(MODES)) disaster.flip(3, topic, '<early>');
+  const { partitions } = await disaster.rescue([1, 2, 3]);
+  await disaster.start(1, 2, 3);
+  await disaster.expectHealthy();
+  for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', 'late']);
+  expect(partitions.flatMap(({ truncated }) => truncated)).toContainEqual({ node: 3, logEnd: 0 });
 });

@@ -104,7 +104,9 @@ async function preparePartitions({ partitions }: RescuePlan, store: Store, ports
   };
   for (const planned of partitions) {
     const { topicId, partition, best, logStart, isForced } = planned;
-    if (best === store.identity.node && (isForced || logStart > 0)) {
+    const truncated = planned.truncated.find(({ node }) => node === store.identity.node);
+    if (truncated !== undefined) await persist(await open(planned), { truncateTo: offset(truncated.logEnd) });
+    else if (best === store.identity.node && (isForced || logStart > 0)) {
       const log = await open(planned);
       if (log.logStart < logStart && logStart <= log.logEnd) await persist(log, { logStart: offset(logStart) });
       if (isForced) await force(log, planned.term + TERM_JUMP + 1, selfOf(store), ports);

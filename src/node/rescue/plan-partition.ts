@@ -47,7 +47,19 @@ export function planPartition(
     isForced: isQuorum && sure === null && best !== null,
     needsElection: sure === null && (!isQuorum || best === null),
     needsRepair,
+    truncated: best?.log.holes.length === 0 ? holders.flatMap((holder) => unfillableFrom(holder, best.log)) : [],
   };
+}
+
+/** A salvage gives a hole the term of the next batch. No copy that has those offsets in another term can fill it. */
+function unfillableFrom({ node, directory, log }: Holder, best: LogCopy): PlannedPartition['truncated'] {
+  const termAt = ({ history }: LogCopy, at: number): number | undefined =>
+    history.terms.findLast(({ start }) => start <= at)?.term;
+  const hole = log.holes.find(({ firstOffset: at }) => {
+    const [own, known] = [termAt(log, at), termAt(best, at)];
+    return at >= best.logStart && at < best.logEnd && own !== undefined && known !== undefined && own > known;
+  });
+  return directory === null && hole !== undefined ? [{ node, logEnd: hole.firstOffset }] : [];
 }
 
 function isComplete({ isRegistered, log }: Holder): boolean {

@@ -71,6 +71,8 @@ export interface PlannedPartition extends RescuedPartition {
   readonly hasCopy: boolean;
   /** Of a quorum partition: `best` becomes its only voter. */
   readonly isForced: boolean;
+  /** Salvaged copies that end at a hole which `best` cannot fill, and copy the rest from it. */
+  readonly truncated: readonly { readonly node: NodeId; readonly logEnd: number }[];
 }
 
 /** The directories that go on under their ids. */

@@ -6,7 +6,7 @@ import { missingSurvivors } from '../../cluster/controller/index.ts';
 import type { Controller } from '../../cluster/controller/index.ts';
 import { nodesText } from '../../cluster/health/index.ts';
 import type { MetadataGroup } from '../../cluster/metadata-log/index.ts';
-import { isBeyond, isLive, runningRescue } from '../../cluster/metadata/index.ts';
+import { isBeyond, isLive, machineOf, runningRescue } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Rescue, RescuedPartition } from '../../cluster/metadata/index.ts';
 import type { GapRecovery } from '../../partition/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
@@ -54,7 +54,14 @@ export class RescueWatch {
     if (plan === undefined || plan.featureLevel < FeatureLevel.V8) return null;
     const [awaited, lost] = [plan.survivors.map(({ node }) => node), plan.lostNodes];
     const partitions = plan.partitions.map(
-      ({ replication: _mode, logStart: _start, hasCopy: _hasCopy, isForced: _isForced, ...partition }) => partition,
+      ({
+        replication: _mode,
+        logStart: _start,
+        hasCopy: _hasCopy,
+        isForced: _isForced,
+        truncated: _truncated,
+        ...partition
+      }) => partition,
     );
     const [known, directories] = [[...awaited, ...lost], keptDirectories(plan)];
     return { number: plan.number, known, lost, directories, awaited, vacant: lost, retiring: [], partitions };
@@ -95,9 +102,14 @@ export class RescueWatch {
       return [`the rescue waits for ${nodesText(missing)} to start; if one is gone for good, rescue the others again`];
     const unelected = rescue.partitions.find(({ needsElection }) => needsElection);
     const repairs = rescue.partitions.filter(({ needsRepair }) => needsRepair).length;
+    const worker = rescue.vacant.find(
+      (node) => machineOf(image, node) !== node && isLive(image.brokers.get(machineOf(image, node))),
+    );
     return [
       rescue.vacant.length > 0 &&
         `the rescue waits for an empty node in place of ${rescue.vacant.length > 1 ? 'each of ' : ''}${nodesText(rescue.vacant)}`,
+      worker !== undefined &&
+        `node ${machineOf(image, worker)} runs without its worker ${worker}: raise its workers setting, or run \`flotilla node decommission ${worker}\``,
       rescue.retiring.length > 0 && `the rescue is removing ${nodesText(rescue.retiring)}`,
       rescue.vacant.length === 0 &&
         unelected !== undefined &&
