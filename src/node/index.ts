@@ -22,6 +22,6 @@ export type { SalvageReport } from './salvage/salvage-machine.ts';
 export { reportDirectories, rescueCluster } from './rescue/rescue-cluster.ts';
 export type { RescueResult } from './rescue/rescue-cluster.ts';
 export type { RescueSource } from './rescue/directories.ts';
-export { readDocument } from './rescue/plan.ts';
+export { emptySurvivors, readDocument } from './rescue/plan.ts';
 export type { RescuePlan } from './rescue/plan.ts';
 export type { RescueReport } from './rescue/report.ts';

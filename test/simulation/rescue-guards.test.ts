@@ -163,3 +163,18 @@ it('replicates again what a salvaged copy lacks across a change of term', async 
   for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', 'late']);
   expect(partitions.flatMap(({ truncated }) => truncated)).toContainEqual({ node: 3, logEnd: 0 });
 });
+
+it('empty nodes that were started before the rescue take the place of the lost ones', async () => {
+  const disaster = await Disaster.ofThree({ nodes: 5 });
+  const { cluster } = disaster;
+  await disaster.stop();
+  disaster.lose(2, 3);
+  for (const node of [4, 5]) cluster.configure(node, [`join=${cluster.host(1)}:9192`]);
+  await cluster.wait(Promise.all([1, 4, 5].map((node) => cluster.start(node))));
+  await disaster.stop();
+  expect((await disaster.rescue([1, 4, 5])).lostNodes).toEqual([2, 3]);
+  await disaster.start(1, 4, 5);
+  await disaster.expectHealthy();
+  expect(new Set(cluster.image().voters.map(({ node }) => node))).toEqual(new Set([1, 4, 5]));
+  for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early']);
+});

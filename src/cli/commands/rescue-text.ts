@@ -11,6 +11,8 @@ interface Setting {
   readonly planFile: string | null | undefined;
   /** The command that starts all nodes of a local cluster. */
   readonly upCommand: string | null;
+  /** Survivors that have never joined. */
+  readonly emptyNodes: readonly number[];
 }
 
 export function planText({ plan, applied }: RescueResult, setting: Setting): string {
@@ -90,7 +92,8 @@ function howToApply(planFile: string | null | undefined): string {
   return `Nothing was changed. On each machine, run \`flotilla cluster rescue DIR --plan ${planFile} --accept-loss\`.`;
 }
 
-function nextSteps({ survivors, lostNodes, remainingCommands }: RescuePlan, { planFile, upCommand }: Setting): string {
+function nextSteps({ survivors, lostNodes, remainingCommands }: RescuePlan, setting: Setting): string {
+  const { planFile, upCommand, emptyNodes } = setting;
   const start = `${nodesText(survivors.map(({ node }) => node))} with the same configuration`;
   const lines = [
     planFile === undefined
@@ -100,6 +103,8 @@ function nextSteps({ survivors, lostNodes, remainingCommands }: RescuePlan, { pl
   const each = lostNodes.length > 1 ? 'each of ' : '';
   if (lostNodes.length > 0)
     lines.push(`Then start an empty node with \`join\` in place of ${each}${nodesText(lostNodes)}.`);
+  if (lostNodes.length > 0 && emptyNodes.length > 0 && remainingCommands.length === 0)
+    lines.push(`You can use ${nodesText(emptyNodes)} for that, which never joined.`);
   if (upCommand !== null) lines.push(`\`${upCommand}\` starts them all.`);
   if (remainingCommands.length === 0)
     lines.push('The cluster finishes by itself; `flotilla cluster status` says what it waits for.');

@@ -31,7 +31,7 @@ export interface RescuedPartition {
 export interface Rescue {
   /** Counts the rescues of this cluster. */
   readonly number: number;
-  /** The survivors, the lost nodes, and the machines that have replaced one. Any other machine can replace a lost one. */
+  /** The survivors with data, the lost nodes, and the machines that have replaced one. Any other can replace a lost one. */
   readonly known: readonly NodeId[];
   readonly lost: readonly NodeId[];
   /** Of the survivors that were not salvaged. They are members, even if they had been replaced. */

@@ -80,6 +80,13 @@ export function keptDirectories({ survivors }: RescuePlan): readonly Voter[] {
   return survivors.flatMap(({ node, directoryId: directory }) => (directory === null ? [] : { node, directory }));
 }
 
+/** Survivors that were started without a majority, and so never joined. They replace lost nodes like any empty node. */
+export function emptySurvivors({ survivors, addresses }: RescuePlan): readonly NodeId[] {
+  return survivors.flatMap(({ node, damage, metadataEnd }) =>
+    damage === null && metadataEnd === 0 && !addresses.some((each) => each.node === node) ? node : [],
+  );
+}
+
 type Hasher = Pick<Ports, 'crypto'>;
 
 export function digestOf({ crypto }: Hasher, value: unknown): string {

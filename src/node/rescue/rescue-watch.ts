@@ -14,7 +14,7 @@ import type { ClusterNodeOptions } from '../node-options.ts';
 import { forcedQuorumIn } from './history.ts';
 import { rescueNote, setRescueNote } from './note.ts';
 import type { RescueNote } from './note.ts';
-import { keptDirectories } from './plan.ts';
+import { emptySurvivors, keptDirectories } from './plan.ts';
 
 const RETRY = millis(500);
 
@@ -63,7 +63,9 @@ export class RescueWatch {
         ...partition
       }) => partition,
     );
-    const [known, directories] = [[...awaited, ...lost], keptDirectories(plan)];
+    const empty = emptySurvivors(plan);
+    const known = [...awaited, ...lost].filter((node) => !empty.includes(node));
+    const directories = keptDirectories(plan);
     return { number: plan.number, known, lost, directories, awaited, vacant: lost, retiring: [], partitions };
   }
 
