@@ -59,6 +59,7 @@ export class ClusterBinding {
   readonly #reachedAt = new Set<string>();
   #id: string | null;
   #moves = 0;
+  #lastAddress: string | null = null;
   /** Counts the responses of the cluster. */
   #responses = 0;
   #foundAt = Number.NEGATIVE_INFINITY;
@@ -81,6 +82,11 @@ export class ClusterBinding {
 
   get moves(): number {
     return this.#moves;
+  }
+
+  /** Where the cluster last responded on a new connection. The latest metadata may leave that node out. */
+  get lastAddress(): string | null {
+    return this.#lastAddress;
   }
 
   /** Returns the function that removes the listener. */
@@ -120,6 +126,7 @@ export class ClusterBinding {
 
   #remember(address: string | null, { nodes }: ClusterView): void {
     this.#responses += 1;
+    this.#lastAddress = address ?? this.#lastAddress;
     this.#missing = null;
     if (address !== null && this.#options.bootstrap.includes(address)) this.#reachedAt.add(address);
     for (const [node, advertised] of nodes) {
@@ -187,6 +194,7 @@ export class ClusterBinding {
     this.#id = move.to;
     this.#moves += 1;
     this.#missing = null;
+    this.#lastAddress = null;
     this.#reachedAt.clear();
     this.#nodes.clear();
     for (const [node, advertised] of move.nodes) this.#nodes.set(node, advertised);

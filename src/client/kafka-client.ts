@@ -465,19 +465,20 @@ export class KafkaClient {
     throw new ClientError(kind, failures.map(({ message }) => message).join('; '), { addresses });
   }
 
-  /** Addresses with a link first, then those of the metadata, then the bootstrap list; each once. */
+  /** Addresses with a link first, then those of the metadata, the bootstrap list, and the last that responded; each once. */
   #candidates(avoid: Order): readonly Address[] {
     const known = [...this.#metadata.brokers.values()];
     const first = known.length === 0 ? 0 : this.ports.random.below(known.length);
     const { impaired = [], peers = [] } = this.#firstNode ?? {};
     const all = [...known.slice(first), ...known.slice(0, first), ...this.#options.bootstrap, ...peers];
+    // Metadata omits fenced nodes, and may list none. The bootstrap addresses may lead to another cluster by now.
+    const last = this.binding?.lastAddress == null ? null : parseAddress(this.binding.lastAddress);
     const linked = all.filter((address) => this.#links.has(address));
     const controller = avoid === 'controller' ? this.#metadata.brokers.get(this.#metadata.controller ?? -1) : undefined;
     const byName = new Map(
-      [...(controller === undefined ? [] : [controller]), ...linked, ...all].map((address) => [
-        formatAddress(address),
-        address,
-      ]),
+      [...(controller === undefined ? [] : [controller]), ...linked, ...all, ...(last === null ? [] : [last])].map(
+        (address) => [formatAddress(address), address],
+      ),
     );
     for (const shunned of [...impaired, typeof avoid === 'number' ? this.#metadata.brokers.get(avoid) : undefined])
       if (shunned !== undefined && byName.delete(formatAddress(shunned))) byName.set(formatAddress(shunned), shunned);

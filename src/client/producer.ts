@@ -324,7 +324,10 @@ export class Producer {
     if ([...this.#queues].some(({ inflight }) => inflight > 0)) return false;
     this.#moves = this.#client.moves;
     this.#identity = null;
-    for (const queue of this.#queues) queue.unnumberAll();
+    for (const queue of this.#queues) {
+      queue.unnumberAll();
+      queue.lastError = null;
+    }
     return true;
   }
 

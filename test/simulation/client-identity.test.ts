@@ -84,6 +84,43 @@ it('waits five minutes for its own cluster, and starts over when that responds',
   expect((await own.wait(theirs.peek())).map((job) => job.text())).toEqual(['moved']);
 });
 
+it('returns to a restarted node that listed no brokers, although its bootstrap address leads elsewhere', async () => {
+  const { own, other } = await twoClusters();
+  const enter = (cluster: SimCluster) =>
+    own.world.network.resolve(own.clientMachine('app'), 'entry', cluster.machine(1));
+  const { client, kafka, moves } = application(own, { bootstrap: [{ host: 'entry', port: 9092 }] });
+  enter(own);
+  await own.wait(client.produce('t', 'before'));
+  enter(other);
+  own.kill(1);
+  await own.wait(failureOf(client.listTopics()));
+  own.launch(1);
+  for (let attempt = 0; kafka.metadata.brokers.size > 0; attempt += 1) {
+    expect(attempt).toBeLessThan(1000);
+    await own.wait(Promise.allSettled([kafka.refresh([])]));
+  }
+  await own.run(10_000);
+  expect(await own.wait(client.listTopics())).toMatchObject([{ name: 't' }]);
+  expect(moves()).toEqual([]);
+});
+
+it('continues at a node that its latest metadata left out, if all other addresses lead elsewhere', async () => {
+  const { own, resolve } = await twoClusters(3);
+  const { client, kafka, moves } = application(own, { bootstrap: [{ host: own.host(1), port: 9092 }] });
+  await own.wait(client.createTopic('t'));
+  own.kill(2);
+  await own.run(15_000);
+  expect([...(await own.wait(kafka.refresh([]))).brokers.keys()]).toEqual([1, 3]);
+  own.launch(2);
+  await own.run(10_000);
+  for (const node of [1, 3]) {
+    resolve(node);
+    own.world.network.cut(own.machine(node), own.clientMachine('app'), 'reset', 0, null);
+  }
+  expect(await own.wait(client.listTopics())).toMatchObject([{ name: 't' }]);
+  expect(moves()).toEqual([]);
+});
+
 it('outlasts a refused login at a stale name, but not at its own cluster', async () => {
   const secured = (password: string) => [
     'security.protocol=SASL_PLAINTEXT',
@@ -145,6 +182,20 @@ it('moves at once to a new cluster at its addresses, with new producer ids and w
   expect([moves().length, signals[0].reason.kind]).toEqual([1, 'lock-lost']);
   const commit = await cluster.wait(failureOf(client.atomically((tx) => tx.ack(held))));
   expect([commit.outcome, commit.message]).toEqual(['aborted', expect.stringContaining('moved to another cluster')]);
+});
+
+it('does not blame the former cluster for a send that times out after a move', async () => {
+  const cluster = await started();
+  const { client, moves } = application(cluster);
+  const queue = await cluster.wait(client.queue('jobs'));
+  await cluster.wait(queue.send('before'));
+  cluster.kill(1);
+  const failure = failureOf(queue.send('its queue is gone'));
+  await cluster.run(500);
+  cluster.machine(1).wipe();
+  await cluster.startAll();
+  const { message } = await cluster.wait(failure);
+  expect([message, moves().length]).toEqual(['not acknowledged within 10000 ms', 1]);
 });
 
 it('moves within a call that has one attempt', async () => {
