@@ -111,7 +111,8 @@ function metricFacts(text: string): string[] {
   const labels = [...text.matchAll(/^(\w+)\{(.+)\}/gm)].flatMap(([, name, pairs]) =>
     [...pairs.matchAll(/(\w+)="/g)].map(([, label]) => `metric ${name} label ${label}`),
   );
-  return [...types, ...labels];
+  // These exist only while a client is busy. test/simulation/node-load.test.ts checks them.
+  return [...types, ...labels].filter((fact) => !/^metric flotilla_client_(loop|wait)_ratio /.test(fact));
 }
 
 async function routeFacts(admin: string, route: string): Promise<string[]> {
