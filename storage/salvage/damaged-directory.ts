@@ -7,6 +7,7 @@ import { decodeSnapshot } from '../data/snapshot-files.ts';
 import type { Disk } from '../disk.ts';
 import type { StoredBatch } from '../replica-log.ts';
 import { readBatchHeader } from '../segment/batch-header.ts';
+import type { BatchHeader } from '../segment/batch-header.ts';
 import { BufferPool } from '../segment/buffer-pool.ts';
 import type { ReadPorts } from '../segment/file-window.ts';
 import { segmentBaseOf } from '../segment/segment-name.ts';
@@ -132,18 +133,31 @@ async function* withJournal(
   let isNewer: boolean | undefined;
   const journalWins = async (): Promise<boolean> =>
     (isNewer ??= journaled(present(journal.at(-1), 'a batch')).header.term >= (await storedTerm()));
-  let at = 0;
-  for await (const batch of stored) {
-    let isJournaled = false;
+  let [at, storedEnd, isAfterMisplaced] = [0, 0, false];
+  for await (const found of stored) {
+    const isUnproven = found.isProven !== true;
+    // The distance to a misplaced batch is no compaction gap.
+    const batch: IntactBatch = isAfterMisplaced && isUnproven ? { ...found, from: found.header.base } : found;
+    let [isJournaled, isOverruled] = [false, false];
     for (let bytes = journal[at]; bytes !== undefined; bytes = journal[(at += 1)]) {
       const other = journaled(bytes);
       if (other.header.base > batch.header.base) break;
       isJournaled ||= bytes.equals(batch.bytes);
       const { end, term } = other.header;
       const conflicts = end > batch.header.base ? term !== batch.header.term : term > batch.header.term;
-      if (end <= batch.from || (conflicts && (await journalWins()))) yield other;
+      isOverruled ||= isUnproven && contradicts(other.header, batch.header);
+      if (end <= batch.from || isOverruled || (conflicts && (await journalWins()))) yield other;
     }
-    yield isJournaled ? { ...batch, isProven: true } : batch;
+    isAfterMisplaced = isOverruled || (isUnproven && batch.header.end <= storedEnd);
+    if (!isAfterMisplaced) storedEnd = batch.header.end;
+    if (!isOverruled) yield isJournaled ? { ...batch, isProven: true } : batch;
   }
   for (const bytes of journal.slice(at)) yield journaled(bytes);
+}
+
+/** No CRC covers the offset, and a torn write can zero it. Within one term, only compaction changes the batch at an offset. */
+function contradicts(journaled: BatchHeader, header: BatchHeader): boolean {
+  if (header.term !== journaled.term || header.base >= journaled.end) return false;
+  const isCompacted = header.base === journaled.base && header.end >= journaled.end && header.count < journaled.count;
+  return header.crc !== journaled.crc && !isCompacted;
 }

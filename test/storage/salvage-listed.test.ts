@@ -105,3 +105,24 @@ it('a damaged list costs no record', async () => {
     disk.flipBit(LOG.replace(/log$/, 'batches'), 8 * at);
   }
 });
+
+it.each([[[3]], [[3, 4]], [[3, 4, 5]]])(
+  'prefers the journal to unlisted batches %j, of which the first has lost its offset',
+  async (kept) => {
+    const all = batches([0, 1, 2, 3, 4, 5]);
+    const { disk, read } = await written(all, true);
+    disk.truncateAtRest(LOG.replace(/log$/, 'batches'), 0);
+    // A power loss has left zeros up to the middle of a header.
+    const content = bytesOf(all.slice(0, kept.at(-1) + 1)).fill(0, 0, bytesOf(all.slice(0, 3)).length + 8);
+    expect(bytesOf(await read(content))).toEqual(bytesOf(all));
+  },
+);
+
+it.each([true, false])('takes no torn range for a compaction gap (journal: %s)', async (hasJournal) => {
+  const all = batches([0, 1, 2, 3, 4, 5, 6]);
+  const { disk, read } = await written(all, hasJournal);
+  disk.truncateAtRest(LOG.replace(/log$/, 'batches'), 0);
+  const content = bytesOf(all).fill(0, bytesOf(all.slice(0, 2)).length, bytesOf(all.slice(0, 4)).length + 8);
+  const found = (await read(content)).map((each) => each.position?.base ?? each);
+  expect(found).toEqual(hasJournal ? [0, 1, 2, 3, 4, 5, 6] : [0, 1, '2-5 in 2', 5, 6]);
+});

@@ -47,7 +47,7 @@ async function recoverIfDamaged(context, topic: string, index: string): Promise<
 
 async function seekIfBeyondEnd(context, to: string): Promise<void> {
   for (const { topic, offset, end } of await groupLag(context.access.kafka, { group: GROUP, members: [] }))
-    if (offset > end) await seekGroup(context, GROUP, { topic: [topic], partition: ['0'], to });
+    if (end !== null && offset > end) await seekGroup(context, GROUP, { topic: [topic], partition: ['0'], to });
 }
 
 const COMMANDS = [
