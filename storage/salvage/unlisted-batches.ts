@@ -58,6 +58,12 @@ export async function* unlistedBatches(
       [position, from] = [next, null];
       continue;
     }
+    // A torn write has zeroed its offset, which no CRC covers.
+    if (header.base === 0 && position > 0) {
+      onSkipped?.(header.bytes);
+      [position, from] = [position + header.bytes, null];
+      continue;
+    }
     const listedEnd = isDistinctive(header) ? ends.get(header.crc) : undefined;
     yield {
       header,

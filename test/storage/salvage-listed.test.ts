@@ -126,3 +126,10 @@ it.each([true, false])('takes no torn range for a compaction gap (journal: %s)',
   const found = (await read(content)).map((each) => each.position?.base ?? each);
   expect(found).toEqual(hasJournal ? [0, 1, 2, 3, 4, 5, 6] : [0, 1, '2-5 in 2', 5, 6]);
 });
+
+it('takes no batch inside a segment for the first of the log', async () => {
+  const { disk, read } = await written(PLAIN);
+  disk.truncateAtRest(LOG.replace(/log$/, 'batches'), 0);
+  const found = await read(bytesOf(PLAIN).fill(0, 0, bytesOf(PLAIN.slice(0, 2)).length + 8));
+  expect(found.map((each) => each.position?.base ?? each)).toEqual(['0-3 in 2', 3, 4]);
+});
