@@ -32,7 +32,10 @@ async function survive(disaster: Disaster, plant: Plant = (report) => report): P
   }
 }
 
-it.each(seedRange(Number(process.env['DISASTER_RUNS'] ?? 2)))(
+/** The only survivor's metadata has lost the registration of a partition's leader. */
+const ONCE_FAILED = [3260];
+
+it.each([...seedRange(Number(process.env['DISASTER_RUNS'] ?? 2)), ...ONCE_FAILED])(
   'a cluster is rescued from the disaster of TEST_SEED=%i',
   (seed) =>
     fc.assert(

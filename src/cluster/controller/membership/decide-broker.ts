@@ -194,6 +194,16 @@ export function decideFenceBroker(
   return { records: serving.length === 0 ? [] : fenceRecords(image, serving, context), answer: null };
 }
 
+/** Fences every broker in one step, and takes the `unregistered` nodes out of the ISRs and leaderships too. */
+export function fenceAll(
+  image: MetadataImage,
+  unregistered: readonly NodeId[],
+  context: DecisionContext,
+): readonly MetadataRecord[] {
+  const serving = [...image.brokers.values()].filter(({ fenced }) => !fenced);
+  return fenceRecords(image, serving, context, unregistered);
+}
+
 /** Forgets a broker that does not serve. Its replicas stay assigned to it until they are moved. */
 export function decideUnregisterBroker(
   image: MetadataImage,
@@ -258,9 +268,10 @@ function fenceRecords(
   image: MetadataImage,
   lives: readonly BrokerLife[],
   context: DecisionContext,
+  unregistered: readonly NodeId[] = [],
 ): readonly MetadataRecord[] {
   const fenced = lives.map(({ node, incarnation }): MetadataRecord => ({ kind: 'broker-fenced', node, incarnation }));
-  const nodes = lives.map(({ node }) => node);
+  const nodes = [...lives.map(({ node }) => node), ...unregistered];
   return [...fenced, ...changesWithout(image, fenced, nodes, context, () => ({}))];
 }
 

@@ -14,7 +14,7 @@ import type { Decision, DecisionContext } from '../commands/decision.ts';
 import { withoutEligibility } from '../elections/last-eligible.ts';
 import { factsOf, partitionChange, unchanged } from '../elections/partition-change.ts';
 import { resetRecords } from '../elections/quorum-reset.ts';
-import { decideFenceBroker } from '../membership/decide-broker.ts';
+import { fenceAll } from '../membership/decide-broker.ts';
 import { replaceLostNodes, withReplicaReplaced } from './replace-lost-nodes.ts';
 
 type CommandOf<Kind> = Extract<InternalCommand, { readonly kind: Kind }>;
@@ -26,7 +26,12 @@ export function decideBeginRescue(
   context: DecisionContext,
 ): Decision<null> {
   if (rescue.number <= (image.rescue?.number ?? 0)) return { records: [], answer: null };
-  const fenced = decideFenceBroker(image, [...image.brokers.values()], context).records;
+  // A registration may have been in a hole of the salvaged metadata, while later records still name its node as a leader.
+  const fenced = fenceAll(
+    image,
+    [...rescue.lost, ...rescue.awaited].filter((node) => !image.brokers.has(node)),
+    context,
+  );
   const after = applyRecords(image, fenced, image.end, image.term);
   const admitted = rescue.partitions.flatMap((each) => admitBestCopy(after, rescue, each));
   return { records: [{ kind: 'rescue-set', rescue }, ...fenced, ...admitted], answer: null };

@@ -20,8 +20,10 @@ type Successors = ReadonlyMap<NodeId, NodeId>;
 /** Null: nothing can be done now. */
 export function replaceLostNodes(image: MetadataImage, rescue: Rescue, context: DecisionContext): Step | null {
   const { brokers, assignedVoters } = image;
+  const hasReplicas = (node: NodeId): boolean =>
+    [...image.topicsById.values()].some(({ partitions }) => partitions.some(({ replicas }) => replicas.includes(node)));
   const isAbsent = (node: NodeId): boolean =>
-    !isLive(brokers.get(node)) && (brokers.has(node) || assignedVoters.includes(node));
+    !isLive(brokers.get(node)) && (brokers.has(node) || assignedVoters.includes(node) || hasReplicas(node));
   const [vacant, retiring] = [rescue.vacant.filter(isAbsent), rescue.retiring.filter(isAbsent)];
   if (vacant.length < rescue.vacant.length || retiring.length < rescue.retiring.length)
     return { records: [], rescue: { ...rescue, vacant, retiring } };
