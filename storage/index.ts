@@ -67,7 +67,6 @@ export { hold, ReceiveBuffers } from './receive-buffers.ts';
 export type { SharedBuffer } from './receive-buffers.ts';
 export { DeferredWork } from './deferred-work.ts';
 export { Scheduler } from './scheduler.ts';
-export { OVERRUN_MS } from './slices.ts';
 export type { WorkBudget } from './work-budget.ts';
 export { LATENCY_BOUNDS_MS, LatencyHistogram } from './latency-histogram.ts';
 export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.ts';

@@ -1,5 +1,5 @@
 /** Quotas on simulated nodes. The raw clients ignore throttle_time_ms. */
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { deleteQuota, listQuotas, setQuota } from '../../src/cli/commands/quota.ts';
 import { quotaKey } from '../../src/cluster/metadata/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
@@ -45,13 +45,6 @@ it('applies the most specific of every combination of entries', () => {
     expect(bucket('u', 'other') === bucket('u', 'c')).toBe(!('client-id' in winner));
     expect(bucket('other', 'c') === bucket('u', 'c')).toBe(!('user' in winner));
   }
-});
-
-it('charges a pause of the process to request_percentage only in part', () => {
-  const { quotas, bucket } = quotasOf([[APP, 10]], 'request_percentage');
-  const now = vi.spyOn(quotas.clock, 'now');
-  new QuotaAccount(quotas, [{ user: 'u', ...APP }]).timed(() => now.mockReturnValue(quotas.clock.now() + 5000));
-  expect(bucket('u', 'app').delayMs()).toBeLessThan(500);
 });
 
 it('bounds the number of buckets and forgets only those without debt', async () => {

@@ -1,5 +1,4 @@
 /** The quotas of one client on one connection. A protocol asks here before it reads a request, and reports what the request used. */
-import { OVERRUN_MS } from '../../../storage/index.ts';
 import type { QuotaName } from '../../cluster/metadata/index.ts';
 import type { QuotaSubject } from './precedence.ts';
 import type { Buckets, Quotas } from './quotas.ts';
@@ -40,15 +39,12 @@ export class QuotaAccount {
     for (const buckets of this.#current()) buckets[name]?.charge(amount);
   }
 
-  /**
-   * Charges the time that `work` takes to `request_percentage`, of which one token is 10 ms. A pause of the process
-   * counts only in part.
-   */
+  /** Charges the time that `work` takes to `request_percentage`, of which one token is 10 ms. */
   timed<Result>(work: () => Result): Result {
     const { clock } = this.#quotas;
     const began = clock.now();
     const result = work();
-    this.charge('request_percentage', Math.min(clock.now() - began, OVERRUN_MS) / 10);
+    this.charge('request_percentage', (clock.now() - began) / 10);
     return result;
   }
 
