@@ -134,7 +134,7 @@ export class LiveContents {
       metadata_log: log,
       'logs/@metadata': image + log,
       'logs/@history': HISTORY_FILES * (image + log),
-      'logs/@sequences': 32,
+      'logs/@sequences': 40,
       'logs/@scrub': 256,
       // A generation is closed once it is over its share.
       queue_trace: 2 * SIZES.trace,

@@ -212,6 +212,8 @@ it('deletes no replica for balance while one that stays is down', async () => {
     const [{ index, reassignment }] = await balancing(stage, [1, 2, 3]);
     const down = reassignment.target.find((node) => node !== 4 && node !== cluster.controller());
     cluster.kill(down);
+    // The admin client may be connected to that node, and sends a change only once.
+    await cluster.run(10);
     await set(stage, OWN_RATE, null);
     await cluster.run(5000);
     expect(cluster.record('t', index).isr).toHaveLength(3);

@@ -49,7 +49,7 @@ it.each(['release', 'grace', 'keep', 'replaced'])('returns it when its consumer 
 
 it('returns what was prefetched for a worker that has stopped polling', () =>
   story(async ({ cluster, rig }) => {
-    const broker = { clock: rig.leader.clock, sessionMemory: { resize: () => true } };
+    const broker = { clock: rig.leader.clock, image: () => cluster.image(), sessionMemory: { resize: () => true } };
     const session = new ConsumerSession(broker, 'User:worker', () => undefined);
     session.open(cluster.node(rig.leaderNode).node.queues.internal, { topic: 'q' }, 8, 0);
     await cluster.run(100);
