@@ -6,6 +6,7 @@
  *   at once would allow two disjoint majorities if the old directory returned.
  * - A vote moves within a machine so that the machine never has two, and a commit never needs fewer machines. Of an odd number
  *   of voters it takes the same two steps, and of an even number one. A sole voter is joined first: a majority then needs both.
+ *   The single step for an even number is safe because the old and new majorities overlap: together they hold n + 2 votes of n + 1 voters.
  * - An addition that is ready comes before a removal, and the leader is removed last.
  * - No step is taken unless a majority of the resulting voters has caught up.
  */

@@ -37,7 +37,10 @@ const OVERWRITTEN_BYTES_MIN = 32 << 20;
 const SLICE_BYTES = 16 << 20;
 /** A compaction that fills the disk breaks the store. */
 const FREE_BYTES_MIN = 64 << 20;
-/** Of LOG and MANIFEST, beyond half the size of the tables. */
+/**
+ * Of LOG and MANIFEST, beyond half the size of the tables. The store is then reopened. A queue partition that needs an uncached page
+ * at that moment loads its last checkpoint, and its consumers attach again.
+ */
 const HISTORY_BYTES_MAX = 16 << 20;
 const LAST_KEY = '\u{10FFFF}';
 

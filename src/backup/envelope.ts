@@ -6,6 +6,7 @@
  *  encrypted   both:  32 bytes of salt, ciphertext, tag     chunks are named by an HMAC of their contents
  * ```
  * Each encrypted object has its own key, derived from its salt and its name. It cannot be read under another name.
+ * Encryption does not reveal that a whole backup was deleted.
  */
 import { Buffer } from 'node:buffer';
 import type { CryptoPort } from '../platform/ports/index.ts';

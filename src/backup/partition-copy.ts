@@ -40,6 +40,7 @@ export async function copyPartition(partition: CutPartition, chunks: Chunk[], po
           expected = null;
         } else {
           if (kept !== undefined && (baseOffset !== position || recordCount < batch.end - baseOffset)) return false;
+          // A restored log would drop this tombstone in its first compaction, when a consumer may have just read the kept value.
           if (kept !== undefined && hasDeleteHorizon) return false;
           if (!writer.fits(batch)) await writer.flush();
           writer.add(batch);

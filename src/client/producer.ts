@@ -234,6 +234,10 @@ export class Producer {
     this.#wake();
   }
 
+  /**
+   * A record is never placed again. If its topic is recreated without that partition, it times out: a lagging node can report the old
+   * topic, so sending it elsewhere could store it twice.
+   */
   #place(record: OutgoingRecord, size: number, deadline: number, delivered: Delivered): PartitionQueue | null {
     const count = this.#client.metadata.topics.get(record.topic)?.partitions.length ?? 0;
     const index =

@@ -20,6 +20,7 @@ export class FeatureLevels implements NodeVersions {
     this.#voters = voters;
   }
 
+  /** A voter that this node has not seen since a restart during the bootstrap counts as level 1. */
   foundingLevel(): number {
     const supported = this.#voters().map((node) => (this.softwareOf(node) ?? FIRST_RELEASE).maxLevel);
     return Math.min(this.#options.config.initialFeatureLevel ?? THIS_SOFTWARE.maxLevel, ...supported);

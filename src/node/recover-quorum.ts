@@ -4,6 +4,7 @@
  * Each quorum log that has lost its majority gets a voters entry that names only survivors. The entry's term is the log's
  * last term plus a constant. That keeps the order of the survivors' logs, so an ordinary election picks among them, and it
  * puts the new history above every term that clients have seen.
+ * No second entry follows it, because the survivors' logs may end at different offsets.
  *
  * All surviving workers of a machine become voters of the metadata, because any of them may have the longest log. The elected
  * leader then removes those that the metadata does not assign.

@@ -1,5 +1,5 @@
 /**
- * Restores a backup into a running cluster (docs/internals/restore.md).
+ * Restores a backup into a running cluster (docs/internals/backup.md).
  *
  * ```
  *  check ─▶ create read-only topics ─▶ groups ─▶ logs ─▶ routing, users, ACLs ─▶ finish: all topics open at once

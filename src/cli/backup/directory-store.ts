@@ -7,7 +7,10 @@ import * as windows from '../../../storage/node-disk-windows.ts';
 import { BackupError, TEMPORARY_FOLDER } from '../../backup/index.ts';
 import type { BackupStore, StoredObject } from '../../backup/index.ts';
 
-/** The directory may share a disk with a node, whose journal sync waits for all the data that is being synced here. */
+/**
+ * The directory may share a disk with a node, whose journal sync waits for all the data that is being synced here. The disk's sync
+ * rate therefore limits the speed of a backup.
+ */
 const SYNC_BYTES = 1024 * 1024;
 
 export class DirectoryStore implements BackupStore {

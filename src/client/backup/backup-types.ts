@@ -1,4 +1,4 @@
-/** What a backup reads from a cluster: a consistent cut, and the batches below it. See docs/internals/backup-cut.md. */
+/** What a backup reads from a cluster: a consistent cut, and the batches below it. See docs/internals/backup.md. */
 
 /** The cut covers the offsets from `logStart` to `end`, which was the high watermark. */
 export interface CutPartition {

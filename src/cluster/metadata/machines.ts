@@ -1,4 +1,4 @@
-/** Machines: the workers of one machine are one failure domain. See docs/internals/machines.md. */
+/** Machines: the workers of one machine are one failure domain. See docs/internals/placement.md. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage, Partition } from './image.ts';
 

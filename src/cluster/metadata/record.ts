@@ -42,7 +42,7 @@ export interface Leadership {
 
 /** Why and when a partition changed. Never part of the image; absent in records written by older versions. */
 export interface ChangeCause {
-  /** Listed in docs/internals/failure-detection.md; newer versions may add more. */
+  /** Listed in `src/operations/reasons.ts`; newer versions may add more. */
   readonly reason: string;
   /** The nodes that the reason is about. */
   readonly nodes: readonly NodeId[];

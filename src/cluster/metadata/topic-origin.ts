@@ -1,6 +1,6 @@
 /**
  * A cluster never uses a topic id twice, so a topic that a restore brings back gets a new one. It starts like the old id, which lets
- * forwarding find the topic that an intent or a backlog in a restored log means (docs/internals/restore.md).
+ * forwarding find the topic that an intent or a backlog in a restored log means (docs/internals/backup.md).
  */
 const SHARED_CHARACTERS = 12;
 

@@ -8,7 +8,7 @@ import { BATCH_HEADER_SIZE, BATCH_MAGIC, isGapMark, nextBatch, readBatchHeader }
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import { retainedUntil } from '../../cluster/metadata/index.ts';
 
-/** `safeUntil` is tracked, and stored, in steps of this share of `delete.retention.ms`. */
+/** `safeUntil` is tracked, and stored, in steps of this share of `delete.retention.ms`. A restart can stop a copy one step early. */
 export const SAFE_STEPS = 10;
 
 export class CompactionGuard {
@@ -32,7 +32,7 @@ export class CompactionGuard {
       [this.safeUntil, pending.length] = [until, 0];
       return;
     }
-    // The retention may have been lowered.
+    // The retention may have been lowered. Raising it does not help a copy that is already behind.
     this.safeUntil = Math.min(this.safeUntil, until);
     for (const each of pending) each.until = Math.min(each.until, until);
     while (pending[0] !== undefined && pending[0].end <= committed) {

@@ -122,7 +122,8 @@ export class HealthMonitor implements NodeHealth {
       isCut: (peer) => this.#isCut(peer),
     });
     this.#report(image, { ...links, ...pauses, disk: this.#diskState(image) });
-    // Without a controller, nobody tells it about peers that it hears but cannot connect to.
+    // Without a controller, nobody tells it about peers that it hears but cannot connect to. If the majority is only down, the
+    // job of a consumer that is closed runs again. Sparing it would strand one that acknowledges in batches.
     const unreachable = hasController
       ? silent
       : peers.filter((peer) => silent.includes(peer) || this.#node.transport.status(peer)?.connected === false);

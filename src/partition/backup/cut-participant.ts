@@ -136,6 +136,7 @@ export function isCompacted({ settings, replica }: Partition): boolean {
 /**
  * Null unless it leads. A new leader's high watermark can be below what an earlier leader committed, so the cut waits for it. After a
  * loss of replicas it does not move until new ones are in sync. The start of the term then stands in: all that is left lies below it.
+ * Such a cut may include records that were never acknowledged.
  */
 function cutEnd(partition: Partition, image: MetadataImage): Offset | null {
   const latest = partition.latest();

@@ -1,4 +1,4 @@
-/** The cluster's side of a backup, as one node serves it: begin, read, renew and end. See docs/internals/backup-cut.md. */
+/** The cluster's side of a backup, as one node serves it: begin, read, renew and end. See docs/internals/backup.md. */
 import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { BackupChange, CommandPort, Refusal } from '../../cluster/controller/index.ts';

@@ -6,7 +6,7 @@
  * ```
  *
  * Whatever one log records about another follows a commit there, so an instant at which nothing commits is consistent.
- * Preparing finds dead nodes and leaderless partitions before anything is paused. See docs/internals/backup-cut.md.
+ * Preparing finds dead nodes and leaderless partitions before anything is paused. See docs/internals/backup.md.
  */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../cluster/metadata/index.ts';

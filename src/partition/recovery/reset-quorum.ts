@@ -3,6 +3,9 @@
  *
  * The elected replica appends a voters entry that names only itself. Every other log from before the election is quarantined and
  * copied again. Both steps follow from the metadata and the log alone, so a crash only repeats them.
+ *
+ * An old log never meets the new one. A restarted node hosts nothing before it has applied its registration, and so knows of the
+ * reset. A node that kept running drops the partition's messages from the new term until it does.
  */
 import { byteCount, includesVoter, offset } from '../../../raft/index.ts';
 import type { Term, Voter } from '../../../raft/index.ts';

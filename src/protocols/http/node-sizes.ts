@@ -56,6 +56,7 @@ function* bytes(node: NodeServices): Steps<Sizes> {
   return {
     ...logs,
     metadata_log: node.metadata?.replica.log.sizeBytes ?? 0,
+    // It has each log's list of terms, so a topic that deletes nothing keeps one entry for every leader that wrote to it.
     meta_store: node.options.store.status().metaBytes,
     queue_index: node.queueEngine.indexBytes,
     queue_trace: node.operations.traces.sizeBytes,

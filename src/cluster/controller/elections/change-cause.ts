@@ -1,4 +1,4 @@
-/** Adds reason and time to the partition changes of a decision. The reasons are listed in docs/internals/failure-detection.md. */
+/** Adds reason and time to the partition changes of a decision. The reasons are listed in `src/operations/reasons.ts`. */
 import type { MetadataImage, MetadataRecord, PartitionChanged } from '../../metadata/index.ts';
 import type { AlterPartition, Command } from '../commands/command.ts';
 

@@ -1,4 +1,4 @@
-/** Keeps the workers of a machine one failure domain when nodes register. See docs/internals/machines.md. */
+/** Keeps the workers of a machine one failure domain when nodes register. See docs/internals/placement.md. */
 import type { NodeId } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { machineOf } from '../../metadata/index.ts';

@@ -1,6 +1,6 @@
 /**
  * Starts, cancels and completes reassignments. All state is in the image, so a new controller resumes them.
- * The rules and their reasons are in docs/internals/reassignment.md.
+ * See docs/internals/reassignment.md.
  */
 import { nodeId, present, sameVoters } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';

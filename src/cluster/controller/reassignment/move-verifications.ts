@@ -312,6 +312,7 @@ export class MoveVerifications implements MoveGate {
     const before = job.holes;
     job.holes = JSON.stringify(replicas.map(({ remaining }) => remaining?.holes));
     for (const { node, failure, remaining } of replicas) {
+      // An older release cannot verify. Waiting for it would block moves during an upgrade.
       if (failure?.isOlder === false) return `verification on node ${node}: ${failure.reason}`;
       if (remaining === null) continue;
       const unasked = job.leaving.find((each) => remaining.unasked.includes(each));

@@ -1,6 +1,9 @@
 /**
  * Moves between two workers of one machine. Both hold a replica while the new one copies, but they never count as two:
- * the ISR and the ELR together have at most one worker of each machine. See docs/internals/machines.md.
+ * the ISR and the ELR together have at most one worker of each machine. See docs/internals/reassignment.md.
+ *
+ * The leader knows nothing of machines, and proposes an ISR with both. That is safe because it waits for every member of an open
+ * proposal, but compares only the committed ISR with `min.insync.replicas`.
  */
 import { present } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
