@@ -3,7 +3,7 @@
  *
  *   run      seeds on all cores (default)          replay   one failing schedule again, as a picture too
  *   live     real processes, sockets and disks     mutants  planted bugs, and which seed finds each
- *   explore  all orders of a small Raft group      check    what CI runs: regressions, canaries, fresh seeds
+ *   explore  all orders of a small Raft group      check    what CI runs: regressions, canaries, seeds
  *   damage   real nodes restart on a damaged data directory
  *   exec     the user's own program against a real cluster
  */

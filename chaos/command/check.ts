@@ -30,6 +30,15 @@ const OTHER_PROFILES = [...PROFILE_NAMES, ...Object.keys(OWN_PROFILES)].filter(
   (name) => name !== 'default' && name !== 'year',
 );
 
+/** The mix of profiles that `check` runs by default, scaled to `seeds` of the default profile. */
+export function seedShares(seeds: number): readonly { readonly profile: string; readonly count: number }[] {
+  const countOf = (profile: string): number => Math.ceil(((OWN_SEEDS[profile] ?? PROFILE_SEEDS) * seeds) / SEEDS);
+  return [
+    { profile: 'default', count: seeds },
+    ...OTHER_PROFILES.map((profile) => ({ profile, count: countOf(profile) })),
+  ];
+}
+
 export async function check(args: readonly string[], cores: number, parts: RunParts): Promise<number> {
   const started = performance.now();
   const values = parsed(args, { seeds: { type: 'string' }, from: { type: 'string' }, jobs: { type: 'string' } });

@@ -30,7 +30,7 @@ export const EXIT = { nothing: 0, violation: 1, broken: 2, usage: 64, interrupte
 /** Of so many seeds one is run twice. */
 const TWICE_ONE_IN = 25;
 const PROGRESS_MS = { terminal: 500, file: 10_000 } as const;
-const SEED_RANGE = 2 ** 44;
+export const SEED_RANGE = 2 ** 44;
 
 /** A seed that is to be run again, by another lane than the one that ran it. */
 interface Again {
