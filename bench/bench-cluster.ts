@@ -11,7 +11,6 @@ import { until } from '../test/e2e/deadline.ts';
 import { startCluster } from '../chaos/testing.ts';
 import type { RealCluster } from '../chaos/testing.ts';
 import type { ConnectionSecurity } from '../src/cli/connection-security.ts';
-import { createAcls, IS_SECURE, SECURE_SETTINGS, securityOf } from './secure.ts';
 
 /** How long a client waits for one answer. */
 export type ClientPatience = Pick<ClientOptions, 'requestTimeoutMs' | 'connectTimeoutMs'> & {
@@ -55,18 +54,15 @@ export function connectClient(
   });
 }
 
-export async function startBenchCluster(flush: string, config: readonly string[] = []): Promise<BenchCluster> {
-  const given = Object.fromEntries(config.map((each) => each.split(/=(.*)/s, 2) as [string, string]));
-  const settings = { flush, ...given, ...(IS_SECURE && SECURE_SETTINGS) };
-  const cluster = await startCluster({ faults: false, secure: IS_SECURE, settings });
+export async function startBenchCluster(flush: string): Promise<BenchCluster> {
+  const cluster = await startCluster({ faults: false, settings: { flush } });
   const clients: KafkaClient[] = [];
-  const security = IS_SECURE ? await securityOf(cluster.dataDir) : undefined;
-  const bench: BenchCluster = {
+  return {
     cluster,
     flush,
     pids: () => cluster.nodes.map(({ id }) => cluster.pid(id)),
     client: (patience) => {
-      const client = connectClient(cluster.bootstrap, patience, security);
+      const client = connectClient(cluster.bootstrap, patience);
       clients.push(client);
       return client;
     },
@@ -77,13 +73,6 @@ export async function startBenchCluster(flush: string, config: readonly string[]
       await cluster.stop();
     },
   };
-  try {
-    if (IS_SECURE) await createAcls(bench.client());
-  } catch (error) {
-    await bench.close();
-    throw error;
-  }
-  return bench;
 }
 
 /** Creates a topic of replication factor 3 and waits for whole ISRs, and for leaders that know that they lead. */

@@ -1,7 +1,7 @@
 /**
- * `npm run task -- bench [NAMES… --flush always|os|interval --secure --quick --json]`: the built product under load, as it ships.
+ * `npm run task -- bench [NAMES… --flush always|os|interval --quick --json]`: the built product under load, as it ships.
  *
- * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3] [--topic-config KEY=VALUE]`
+ * The workloads in `ON_REQUEST` run only when named. `--bootstrap HOST:PORT [--pids 1,2,3] [--topic-config KEY=VALUE]`
  * measures a running Kafka-compatible cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
  * `--against CHECKOUT` compares this build with another. A name also selects the workloads below it, as `everyday/amqp` does.
  * `--warm-up SECONDS` gives each everyday workload a fixed warm-up, instead of one that lasts until its rate is level.
@@ -18,64 +18,29 @@ import type { RunningCluster } from './bench-target.ts';
 import { EVERYDAY_AMQP, EVERYDAY_KAFKA } from './everyday/index.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
-import { amqp, amqpRate } from './workloads/amqp.ts';
-import { amqpScale, TEMPORARY_WORKLOADS } from './workloads/amqp-scale.ts';
-import { compaction, compactionOfAll } from './workloads/compaction.ts';
-import { COMPARISON_WORKLOADS } from './workloads/comparison.ts';
-import { endToEnd } from './workloads/end-to-end.ts';
-import { ENDURANCE } from './workloads/endurance.ts';
+import { amqp } from './workloads/amqp.ts';
 import { failover } from './workloads/failover.ts';
-import { groups } from './workloads/groups.ts';
 import { idle } from './workloads/idle.ts';
 import { latency } from './workloads/latency.ts';
-import { manyPartitions } from './workloads/many-partitions.ts';
-import { mostlyIdle } from './workloads/mostly-idle.ts';
 import { neighbourWorkloads } from './neighbours/index.ts';
 import { start } from './workloads/start.ts';
-import { stream100, stream1024, streamWide } from './workloads/stream.ts';
-import { timers } from './workloads/timers.ts';
-import { transactions } from './workloads/transactions.ts';
+import { stream1024, streamRate } from './workloads/stream.ts';
 import type { Workload } from './workloads/workload.ts';
-import { move } from './workloads/move.ts';
-import { QUEUE_WORKLOADS } from './workloads/queues.ts';
-import { quota } from './workloads/quota.ts';
-import { revocation } from './workloads/revocation.ts';
-import { logSize, scale } from './workloads/scale.ts';
-import { IS_SECURE } from './secure.ts';
+import { scale } from './workloads/scale.ts';
 
 /** These use only Kafka's protocol. */
-const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, stream100, streamWide, endToEnd, manyPartitions];
-const LONG_WORKLOADS: readonly Workload[] = [
-  ...neighbourWorkloads(),
-  ...ENDURANCE,
-  scale,
-  mostlyIdle,
-  logSize,
-  ...EVERYDAY_AMQP,
-  ...EVERYDAY_KAFKA,
-];
-const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, ...COMPARISON_WORKLOADS, ...TEMPORARY_WORKLOADS, amqpRate];
-const ALL_WORKLOADS: readonly Workload[] = [
+const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, streamRate, ...EVERYDAY_KAFKA];
+const AMQP_WORKLOADS: readonly Workload[] = [amqp, ...EVERYDAY_AMQP];
+const LONG_WORKLOADS: readonly Workload[] = [...neighbourWorkloads(), scale];
+const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, streamRate, ...EVERYDAY_AMQP, ...EVERYDAY_KAFKA];
+const WORKLOADS: readonly Workload[] = [
   start,
   idle,
   ...KAFKA_WORKLOADS,
   failover,
-  move,
-  quota,
-  revocation,
-  compaction,
-  compactionOfAll,
-  groups,
-  transactions,
-  timers,
-  ...QUEUE_WORKLOADS,
-  amqp,
-  amqpRate,
-  amqpScale,
-  ...TEMPORARY_WORKLOADS,
+  ...AMQP_WORKLOADS,
   ...LONG_WORKLOADS,
 ];
-const WORKLOADS = IS_SECURE ? [idle, ...KAFKA_WORKLOADS] : ALL_WORKLOADS;
 const FLUSHES = ['always', 'os'] as const;
 
 interface Arguments {
@@ -85,7 +50,6 @@ interface Arguments {
   readonly amqpUrl: string | null;
   readonly pids: readonly number[];
   readonly quick: boolean;
-  readonly partitions: number | null;
   readonly warmUpMs: number | null;
   readonly json: boolean;
 }
@@ -97,8 +61,6 @@ const OPTIONS = {
   against: { type: 'string' },
   pids: { type: 'string' },
   'topic-config': { type: 'string', multiple: true },
-  secure: { type: 'boolean' },
-  partitions: { type: 'string' },
   'warm-up': { type: 'string' },
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
@@ -110,21 +72,15 @@ const selects = (name: string, workload: Workload): boolean => `${workload.name}
 function readArguments(args: readonly string[]): Arguments | string {
   const { values, positionals: names } = parseArgs({ args: [...args], options: OPTIONS, allowPositionals: true });
   const { flush, bootstrap, against, amqp: amqpUrl = null, quick, json } = values;
-  if (against !== undefined && (bootstrap !== undefined || amqpUrl !== null || IS_SECURE))
-    return '--against excludes --bootstrap, --amqp and --secure';
-  if (amqpUrl !== null && (bootstrap !== undefined || flush !== undefined || IS_SECURE))
-    return '--amqp excludes --bootstrap, --flush and --secure';
+  if (against !== undefined && (bootstrap !== undefined || amqpUrl !== null))
+    return '--against excludes --bootstrap and --amqp';
+  if (amqpUrl !== null && (bootstrap !== undefined || flush !== undefined))
+    return '--amqp excludes --bootstrap and --flush';
   if (flush !== undefined && !['always', 'os', 'interval'].includes(flush))
     return '--flush must be always, os or interval';
-  if (bootstrap !== undefined && (flush !== undefined || IS_SECURE)) return '--bootstrap excludes --flush and --secure';
+  if (bootstrap !== undefined && flush !== undefined) return '--bootstrap excludes --flush';
   if (values.pids !== undefined && ((bootstrap ?? amqpUrl) === null || !/^\d+(,\d+)*$/.test(values.pids)))
     return '--pids takes the process ids of the servers at --bootstrap or --amqp, separated by commas';
-  if (
-    values.partitions !== undefined &&
-    (!names.includes(mostlyIdle.name) || !/^[1-9]\d{0,2}00$/.test(values.partitions))
-  )
-    return '--partitions takes a multiple of 100 below 100000, for the workload mostly-idle';
-  const partitions = values.partitions === undefined ? null : Number(values.partitions);
   const warmUp = values['warm-up'];
   const isEveryday = names.length > 0 && names.every((name) => name.startsWith('everyday'));
   if (warmUp !== undefined && (!isEveryday || !/^\d{1,4}$/.test(warmUp)))
@@ -135,12 +91,7 @@ function readArguments(args: readonly string[]): Arguments | string {
   const topicConfig = Object.fromEntries(configs) as Record<string, string>;
   const pids = values.pids?.split(',').map(Number) ?? [];
   const running = bootstrap === undefined ? null : { bootstrap: bootstrap.split(','), pids, topicConfig };
-  const alone =
-    amqpUrl !== null
-      ? [amqp, amqpRate, ...EVERYDAY_AMQP]
-      : running === null
-        ? WORKLOADS
-        : [...COMPARISON_WORKLOADS, ...KAFKA_WORKLOADS, ...EVERYDAY_KAFKA];
+  const alone = amqpUrl !== null ? AMQP_WORKLOADS : running === null ? WORKLOADS : KAFKA_WORKLOADS;
   const offered = against === undefined ? alone : workloadsAgainst(against);
   if (typeof offered === 'string') return offered;
   const unknown = names.find((name) => offered.every((workload) => !selects(name, workload)));
@@ -157,7 +108,6 @@ function readArguments(args: readonly string[]): Arguments | string {
     amqpUrl,
     pids,
     quick,
-    partitions,
     warmUpMs: warmUp === undefined ? null : 1000 * Number(warmUp),
     json,
   };
@@ -182,7 +132,6 @@ function settingOf({ quick }: Arguments): Readonly<Record<string, unknown>> {
     memoryGiB: Math.round(totalmem() / 2 ** 30),
     kernel: release(),
     quick,
-    secure: IS_SECURE,
     at: new Date().toISOString(),
   };
 }

@@ -141,11 +141,6 @@ function javaProgram(name: string, version: string, program: string, compileJars
 
 const NEWEST_JAVA = ['java', '4.3.1'] as const;
 
-/** Another program with the newest client of Kafka. */
-export function newestJavaProgram(program: string): readonly string[] {
-  return javaProgram(...NEWEST_JAVA, program);
-}
-
 /**
  * Compiled with the newest client, so that there is one driver; behaviours that call what an older one lacks are absent
  * from its column.

@@ -8,7 +8,6 @@
  *   --secure              connect over SASL_SSL, with ACLs on
  *   --record              keeps what that Kafka did in kafka-outcomes.json
  *   --kill SECONDS        a node dies (kill -9) every so many seconds, one after the other: outcomes must be the same
- *   --transactions        instead: transactions a second with Kafka's own client, for --seconds (default 15) with each system
  *   --table               only prints the table for docs/reference/kafka.md, from the last run
  *
  * `npm run task -- interop PROTOCOL [ARGUMENT …]` runs the suite in `interop/PROTOCOL` instead, and `protocols` runs all of those.
@@ -28,7 +27,6 @@ import { compare, isFailed, table } from './comparison.ts';
 import type { Comparison } from './comparison.ts';
 import { readLogin } from './login.ts';
 import { runDriver } from './run-driver.ts';
-import { describeFigures, transactionFigures } from './transactions.ts';
 import { running, startFlotilla } from './system.ts';
 import type { System } from './system.ts';
 
@@ -128,8 +126,6 @@ const { values, positionals } = readArguments({
     secure: { type: 'boolean', default: false },
     table: { type: 'boolean', default: false },
     kill: { type: 'string' },
-    transactions: { type: 'boolean', default: false },
-    seconds: { type: 'string', default: '15' },
   },
 });
 
@@ -166,13 +162,11 @@ const behaviours = (values.behaviours ?? '').split(',').filter((name) => name !=
 const unknownBehaviour = behaviours.find((name) => !isBehaviour(name));
 if (unknownBehaviour !== undefined) usage(`${unknownBehaviour} is no behaviour`);
 if (values.record && values.kafka === undefined) usage('--record needs --kafka');
-if (!/^[1-9]\d{0,4}$/.test(values.seconds)) usage(`--seconds wants a whole number, not ${values.seconds}`);
 
 if (values.kill !== undefined && !/^[1-9]\d{0,4}$/.test(values.kill))
   usage(`--kill wants a whole number, not ${values.kill}`);
 if (values.kill !== undefined && values.flotilla !== undefined) usage('--kill needs a cluster that is started here');
 if (behaviours.includes('security-tools') && !values.secure) usage('security-tools needs --secure');
-if (values.transactions && values.secure) usage('--transactions and --secure cannot be used together');
 const login = values.secure ? readLogin(process.env) : null;
 if (values.secure && login === null && (values.kafka ?? values.flotilla) !== undefined)
   usage('--secure with a running cluster needs INTEROP_CA_FILE, INTEROP_USER and INTEROP_PASSWORD');
@@ -180,15 +174,6 @@ if (values.secure && login === null && (values.kafka ?? values.flotilla) !== und
 const kafka = values.kafka === undefined ? null : running('kafka', values.kafka, login);
 const flotilla =
   values.flotilla === undefined ? await startFlotilla(values.secure) : running('flotilla', values.flotilla, login);
-if (values.transactions) {
-  try {
-    for (const system of kafka === null ? [flotilla] : [flotilla, kafka])
-      process.stdout.write(`${describeFigures(system, transactionFigures(system, Number(values.seconds)))}\n`);
-  } finally {
-    await flotilla.close();
-  }
-  process.exit(0);
-}
 let bad = 0;
 let died = 0;
 /** What a client does that must end well whatever happens to a node. */

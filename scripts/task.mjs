@@ -1,114 +1,173 @@
 /**
  * `npm run task -- NAME [arguments]`: the long-running checks and measurements that are not part of `npm test`.
- * It builds what the task needs and runs its TypeScript entry. Without a name, it lists the tasks.
+ * It builds what the task needs and runs its TypeScript entry. Without a name, it lists the tasks, and `NAME --about` prints the
+ * comment at the top of that task's entry.
  */
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Tasks by purpose: what to build first (`all`, only the `bin` bundles, or `none`), the entry with its arguments, and a description. */
+const JAVA = 'JDK 17 and Maven';
+
+/** `build` is `all`, only the `bin` bundles, or `none`. `needs` is what the task needs besides Node. */
+const task = (build, entry, about, needs) => ({ build, entry, about, needs });
+
+/** A name has one or two words. */
+// prettier-ignore
 const GROUPS = {
-  'Measure speed and size': {
-    bench: ['all', 'bench/main.ts', 'measure throughput, latency and scale'],
-    'jobs:speed': ['bin', 'bench/jobs/main.ts', 'compare jobs a second with BullMQ on Redis'],
-    'client:speed': ['bin', 'bench/client/main.ts', 'compare flotilla/client with kafkajs, and time parallel keys'],
-    'log:speed': ['none', 'bench/log/main.ts', 'compare flotilla/log with etcd and DLedger'],
-    'openwire:speed': ['bin', 'bench/openwire.ts', 'compare JMS messages a second with ActiveMQ'],
-    'mirror:speed': ['bin', 'bench/mirror.ts', "compare a mirror's speed with a producer's"],
-    'workers:speed': ['bin', 'bench/workers.ts', 'compare the CPU of two workers with that of one process'],
-    'scrub:speed': ['bin', 'bench/scrub.ts', 'time partition verify, and a producer beside the scrub'],
-    'console:bench': ['bin', 'bench/console.ts', 'time the console'],
-    backlog: ['bin', 'bench/backlog/main.ts', 'drain five million jobs within 512 MiB, through a failover'],
-    'autopilot:scale': ['none', 'bench/autopilot.ts', 'repair 25 simulated nodes, and time the turns that plan'],
-    'links:layouts': ['none', 'bench/links/layouts.ts', 'time both replication modes across simulated zones and sites'],
-    'links:sharing': ['none', 'bench/links/sharing.ts', 'time quiet sends beside bulk traffic on simulated links'],
-    work: ['bin', 'bench/message-work/main.ts', 'count the calls and allocated bytes of one message, by folder'],
-  },
   'Search for bugs': {
-    compare: ['bin', 'test/e2e/compare/main.ts', 'run generated programs on this build and on a release, and compare'],
-    pairs: ['all', 'test/e2e/run-pairs.ts', 'run 1,000 generated programs in two ways each, and compare'],
-    matrix: ['none', 'test/simulation/matrix/main.ts', 'count what each queue operation costs at ten times the size'],
-    fuzz: ['none', 'fuzz/main.ts', 'fuzz the decoders'],
-    'fuzz:queues': ['none', 'fuzz/queues/main.ts', 'send any queue request to a simulated cluster with messages'],
-    'chaos:damage': ['bin', 'chaos/main.ts damage', "damage real nodes' data directories"],
-    'every-file': ['bin', 'test/e2e/operations/every-file/main.ts', 'damage each kind of file, and read all back'],
-    'connection-memory': ['bin', 'bench/connection-memory/main.ts', 'hold what the limits allow on 1,000 connections'],
-    'library:calls': ['all', 'test/e2e/library-calls/main.ts', 'run every documented library call as a plain script'],
-    'log:slow-snapshot': ['none', 'test/e2e/operations/log-slow-snapshot.ts', 'keep a leader through slow snapshots'],
-    soak: [
-      'bin',
-      'bench/soak/main.ts',
-      'live through a year on real nodes, and expect steady disk, heap and descriptors',
-    ],
+    'search': task('all', 'chaos/search.ts',
+      'run fresh chaos seeds and 20 planted bugs; also `npm run search`'),
+    'compare': task('bin', 'test/e2e/compare/main.ts',
+      'find generated programs that work worse than on the last release', 'git and an npm registry'),
+    'pairs': task('all', 'test/e2e/run-pairs.ts',
+      'check that commits, worker threads and connectLog give the results of the plain calls'),
+    'matrix': task('none', 'test/simulation/matrix/main.ts',
+      'check that no queue operation costs twice as much at ten times the size'),
+    'fuzz': task('none', 'fuzz/main.ts',
+      'check that no input crashes a decoder'),
+    'fuzz:queues': task('none', 'fuzz/queues/main.ts',
+      'check that no queue request crashes a simulated cluster'),
+    'library:calls': task('all', 'test/e2e/library-calls/main.ts',
+      'check that a script with any documented library call finishes and exits by itself'),
   },
-  'Test procedures on real processes': {
-    growth: ['bin', 'test/e2e/operations/growth/main.ts', 'add, lose, balance and replace real nodes under load'],
-    'backup-restore': ['bin', 'test/e2e/operations/backup-restore.ts', 'restore copies of data directories'],
-    'backup:disaster': ['bin', 'bench/restore.ts', 'lose all disks, restore, and time the restore'],
-    'backup:s3': ['bin', 'test/e2e/operations/backup-s3.ts', 'back up to SeaweedFS and restore from it'],
-    'tls:migrate': ['bin', 'test/e2e/operations/migrate-to-tls.ts', 'move a running cluster to TLS'],
-    'deploy:check': ['bin', 'test/e2e/deploy/check-settings.ts', 'start nodes with the settings in deploy/'],
-    'monitoring:check': ['bin', 'test/e2e/deploy/check-monitoring.ts', 'check the alert rules and the dashboard'],
-    platform: ['none', 'test/e2e/platform/main.ts', 'install the tarball and use it with any Node, also under Wine'],
+  'Check real processes under load and damage': {
+    'every-file': task('bin', 'test/e2e/operations/every-file/main.ts',
+      'damage each kind of file; it must heal, or an error must name the command that recovers it'),
+    'connection-memory': task('bin', 'bench/connection-memory/main.ts',
+      'check that 1,000 greedy connections keep a node within twice its memory budget', 'Linux'),
+    'soak': task('bin', 'bench/soak/main.ts',
+      'check that disk, heap and descriptors stay level through a year of moved clocks', 'Linux and 25 minutes'),
+    'log:slow-snapshot': task('none', 'test/e2e/operations/log-slow-snapshot.ts',
+      'check that an embedded log keeps its leader through snapshots that block the event loop'),
   },
-  'Compare with the servers that Flotilla replaces': {
-    interop: ['bin', 'interop/main.ts', 'compare stock clients with the real servers'],
-    'interop:amqp': ['bin', 'interop/amqp/main.ts', 'compare the AMQP clients'],
-    'interop:beanstalk': ['bin', 'interop/beanstalk/main.ts', 'compare the beanstalkd clients'],
-    'interop:frameworks': ['bin', 'interop/frameworks/main.ts', 'compare Connect, MirrorMaker, Flink and Spring'],
-    'interop:rabbit-hole': ['bin', 'interop/rabbitmq-management/rabbit-hole.ts', "run rabbit-hole's specs"],
-    'interop:rocketmq': ['bin', 'interop/rocketmq/main.ts', 'compare the RocketMQ clients'],
-    'interop:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/main.ts', 'compare the RocketMQ gRPC clients'],
-    'interop:stomp': ['bin', 'interop/stomp/main.ts', 'compare the STOMP clients'],
-    'generated:amqp': ['bin', 'interop/amqp/generated/main.ts', 'compare generated AMQP sequences with RabbitMQ'],
-    'generated:beanstalk': ['none', 'interop/beanstalk/generated.ts', 'compare generated sequences with beanstalkd'],
-    'generated:openwire': ['bin', 'interop/openwire/generated.ts', 'compare generated JMS sequences with ActiveMQ'],
-    'migrate:rabbitmq': ['bin', 'interop/amqp/migration.ts', 'import and drain a running RabbitMQ'],
-    'mirror:first-copy': ['bin', 'interop/mirror/first-copy.ts', 'mirror a real Kafka while its retention runs'],
+  "Follow the manual's procedures on real processes": {
+    'growth': task('bin', 'test/e2e/operations/growth/main.ts',
+      'add, lose, balance and replace nodes under load'),
+    'backup-restore': task('bin', 'test/e2e/operations/backup-restore.ts',
+      'copy data directories and restore them'),
+    'backup:disaster': task('bin', 'bench/restore.ts',
+      'back up under load, lose all disks, and resume a killed restore', 'Linux'),
+    'backup:s3': task('bin', 'test/e2e/operations/backup-s3.ts',
+      'back up to S3, prune and restore', "SeaweedFS's weed (conda-forge: seaweedfs)"),
+    'tls:migrate': task('bin', 'test/e2e/operations/migrate-to-tls.ts',
+      'move a cluster to TLS under load'),
+    'deploy:check': task('bin', 'test/e2e/deploy/check-settings.ts',
+      'start each deployment in deploy/', 'Linux, iproute2, and root or user namespaces'),
+    'monitoring:check': task('bin', 'test/e2e/deploy/check-monitoring.ts',
+      "check the dashboard's queries and the alert rules", 'prometheus'),
+    'platform': task('none', 'test/e2e/platform/main.ts',
+      'install the tarball and use it with any Node, also under Wine', 'an npm registry'),
   },
-  'Stop nodes under stock clients': {
-    'failover:amqp': ['bin', 'interop/amqp/failover.ts', 'kill nodes under AMQP load'],
-    'failover:openwire': ['bin', 'interop/openwire/failover.ts', "kill nodes under Spring's transacted JMS listener"],
-    'failover:rocketmq': ['bin', 'interop/rocketmq/failover.ts', 'kill nodes under RocketMQ load'],
-    'failover:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/failover.ts', 'kill nodes under RocketMQ gRPC load'],
-    'failover:stomp': ['bin', 'interop/stomp/failover.ts', 'kill nodes under STOMP load'],
-    'restarts:openwire': ['bin', 'interop/openwire/restarts.ts', "roll the nodes under Spring's JMS consumers"],
+  'Measure the figures in docs/': {
+    'bench': task('all', 'bench/main.ts',
+      'start-up, failover, throughput, latency and scale; also of another build, Kafka or RabbitMQ', 'Linux'),
+    'backlog': task('bin', 'bench/backlog/main.ts',
+      'draining five million jobs within 512 MiB, through a failover', 'Linux'),
+    'jobs:speed': task('bin', 'bench/jobs/main.ts',
+      'jobs a second, against BullMQ', 'redis-server and an npm registry'),
+    'client:speed': task('bin', 'bench/client/main.ts',
+      'records a second of flotilla/client, against kafkajs'),
+    'log:speed': task('none', 'bench/log/main.ts',
+      'writes a second and latency of flotilla/log'),
+    'openwire:speed': task('bin', 'bench/openwire.ts',
+      'JMS messages a second, against ActiveMQ', JAVA),
+    'mirror:speed': task('bin', 'bench/mirror.ts',
+      'how fast a mirror catches up, against a producer', 'Linux'),
+    'workers:speed': task('bin', 'bench/workers.ts',
+      'the CPU time of two workers, against one process', 'Linux'),
+    'scrub:speed': task('bin', 'bench/scrub.ts',
+      "the speed of partition verify, and a producer's p99 beside the scrub", 'Linux'),
+    'autopilot:scale': task('none', 'bench/autopilot.ts',
+      'how long Autopilot takes to replace one of 25 simulated nodes'),
+    'links:layouts': task('none', 'bench/links/layouts.ts',
+      'the latency of both replication modes across simulated zones and sites'),
+    'links:sharing': task('none', 'bench/links/sharing.ts',
+      'the latency of quiet sends beside bulk traffic on simulated links'),
+    'work': task('bin', 'bench/message-work/main.ts',
+      'the calls and allocated bytes of one message, by folder'),
   },
-  'Make a release': {
-    upgrade: [
-      'bin',
-      'test/e2e/compatibility/rolling-upgrade.ts',
-      'upgrade and downgrade a released cluster under load',
-    ],
-    'log:upgrade': ['none', 'test/e2e/compatibility/log-upgrade.ts', 'upgrade a released embedded log under load'],
-    'upgrade:api': ['all', 'test/e2e/compatibility/write-public-api.ts', "add a build's public API to the snapshot"],
-    'upgrade:fixtures': [
-      'bin',
-      'test/e2e/compatibility/write-fixtures.ts',
-      'archive the data directories that a build writes',
-    ],
-    'backup:fixture': ['none', 'test/e2e/compatibility/write-backup-fixture.ts', "archive a release's backup"],
-    'fault:fixture': ['none', 'test/e2e/compatibility/write-fault-fixture.ts', 'archive the state that faults leave'],
-    'log:fixture': ['none', 'test/e2e/compatibility/write-log-fixture.ts', 'archive the directories of embedded logs'],
+  'Compare with the servers that Flotilla replaces (see interop/README.md)': {
+    'interop': task('bin', 'interop/main.ts',
+      "compare stock clients' outcomes with Kafka's; `interop PROTOCOL` for the others", "each client's toolchain"),
+    'interop rabbit-hole': task('bin', 'interop/rabbitmq-management/rabbit-hole.ts',
+      "run rabbit-hole's specs, which delete every queue and policy", "Go and RabbitMQ's default ports"),
+    'generated amqp': task('bin', 'interop/amqp/generated/main.ts',
+      'compare generated AMQP sequences', 'a RabbitMQ at RABBITMQ_URL'),
+    'generated beanstalk': task('none', 'interop/beanstalk/generated.ts',
+      'compare generated beanstalkd sequences', 'beanstalkd'),
+    'generated openwire': task('bin', 'interop/openwire/generated.ts',
+      "compare generated JMS sequences with ActiveMQ's outcomes", JAVA),
+    'migrate:rabbitmq': task('bin', 'interop/amqp/migration.ts',
+      "import a RabbitMQ's definitions and drain its queues", 'a RabbitMQ on this machine'),
+    'mirror:first-copy': task('bin', 'interop/mirror/first-copy.ts',
+      'mirror a real Kafka while its retention runs', JAVA),
+  },
+  'Stop nodes under stock clients, and count lost messages': {
+    'failover amqp': task('bin', 'interop/amqp/failover.ts',
+      'kill nodes under amqplib'),
+    'failover stomp': task('bin', 'interop/stomp/failover.ts',
+      'kill nodes under @stomp/stompjs'),
+    'failover rocketmq': task('bin', 'interop/rocketmq/failover.ts',
+      "kill nodes under RocketMQ's Java client", JAVA),
+    'failover rocketmq/grpc': task('bin', 'interop/rocketmq/grpc/failover.ts',
+      'kill nodes under rocketmq-client-nodejs'),
+    'failover openwire': task('bin', 'interop/openwire/failover.ts',
+      "kill nodes under Spring's transacted JMS listener", JAVA),
+    'restarts:openwire': task('bin', 'interop/openwire/restarts.ts',
+      "restart the nodes in turn under Spring's JMS consumers", JAVA),
+  },
+  'Make a release (see docs/internals/feature-levels.md; a released build needs git and an npm registry)': {
+    'upgrade': task('bin', 'test/e2e/compatibility/rolling-upgrade.ts',
+      'upgrade and downgrade a released cluster under load'),
+    'log:upgrade': task('none', 'test/e2e/compatibility/log-upgrade.ts',
+      'upgrade and downgrade a released embedded log under load'),
+    'upgrade:api': task('all', 'test/e2e/compatibility/write-public-api.ts',
+      "add a build's public API to the snapshot"),
+    'upgrade:fixtures': task('bin', 'test/e2e/compatibility/write-fixtures.ts',
+      'archive the data directories that a build writes'),
+    'backup:fixture': task('none', 'test/e2e/compatibility/write-backup-fixture.ts',
+      "archive a release's backup"),
+    'fault:fixture': task('none', 'test/e2e/compatibility/write-fault-fixture.ts',
+      'archive the state that faults leave'),
+    'log:fixture': task('none', 'test/e2e/compatibility/write-log-fixture.ts',
+      'archive the directories of embedded logs'),
   },
 };
 const TASKS = Object.assign({}, ...Object.values(GROUPS));
 
-const [name = '--help', ...rest] = process.argv.slice(2);
-if (!Object.hasOwn(TASKS, name)) {
-  const asked = name === '--help' || name === '-h';
-  const lines = Object.entries(GROUPS).flatMap(([purpose, tasks]) => [
-    `\n${purpose}:`,
-    ...Object.entries(tasks).map(([task, [, , description]]) => `  ${task.padEnd(24)}${description}`),
-  ]);
-  if (!asked) console.error(`unknown task ${name}`);
-  console.log(`usage: npm run task -- NAME [arguments]\n${lines.join('\n')}`);
+function list() {
+  const line = ([name, { about, needs }]) => `  ${name.padEnd(24)}${about}${needs ? ` [needs ${needs}]` : ''}`;
+  return [
+    'usage: npm run task -- NAME [arguments]',
+    "       npm run task -- NAME --about      the task's method and arguments",
+    ...Object.entries(GROUPS).flatMap(([purpose, tasks]) => [`\n${purpose}:`, ...Object.entries(tasks).map(line)]),
+  ].join('\n');
+}
+
+function headerOf(entry) {
+  const [, comment] = /\/\*\*(.*?)\*\//s.exec(readFileSync(join(import.meta.dirname, '..', entry), 'utf8'));
+  return `${comment.replaceAll(/^ \* ?/gm, '').trim()}\n\nsource: ${entry}`;
+}
+
+const words = process.argv.slice(2);
+const length = [2, 1].find((count) => Object.hasOwn(TASKS, words.slice(0, count).join(' ')));
+if (length === undefined) {
+  const asked = [undefined, '--help', '-h'].includes(words[0]);
+  console.log(list());
+  if (!asked) console.error(`\nunknown task ${words.slice(0, 2).join(' ')}`);
   process.exit(asked ? 0 : 64);
 }
 
-const [needs, entry] = TASKS[name];
-if (needs !== 'none') {
-  const args = [join(import.meta.dirname, 'build.mjs'), '--if-stale', ...(needs === 'bin' ? ['--bin'] : [])];
+const { build, entry } = TASKS[words.slice(0, length).join(' ')];
+const rest = words.slice(length);
+if (rest.includes('--about')) {
+  console.log(headerOf(entry));
+  process.exit(0);
+}
+if (build !== 'none') {
+  const args = [join(import.meta.dirname, 'build.mjs'), '--if-stale', ...(build === 'bin' ? ['--bin'] : [])];
   if (spawnSync(process.execPath, args, { stdio: 'inherit' }).status !== 0) process.exit(1);
 }
-process.argv = [process.execPath, 'run.mjs', ...entry.split(' '), ...rest];
+process.argv = [process.execPath, 'run.mjs', entry, ...rest];
 await import('./run.mjs');

@@ -1,14 +1,11 @@
-/** Three processes with one `flotilla/log` state machine: its speed, and its pause after kill -9 of the leader. */
+/** Three processes with one `flotilla/log` state machine: its rate and its latency. */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../raft/index.ts';
-import { percentile } from '../figure.ts';
 import type { Tasks } from './member.ts';
 import type { Rig, Speed } from './speed.ts';
 
 const IDS = [1, 2, 3];
-const CLIENT = 0;
 
 function response<Result>(child: ChildProcess): Promise<Result> {
   return new Promise((resolve, reject) => {
@@ -33,12 +30,7 @@ class Group {
     const { directory, ports, processes } = this.#rig;
     const voters = IDS.map((id) => `${id}@127.0.0.1:${ports[id]}`);
     const start = (id: number): Promise<null> => {
-      const args = [
-        present(process.argv[1], 'this program'),
-        id === CLIENT ? 'client' : 'member',
-        String(id),
-        join(directory, `n${id}`),
-      ];
+      const args = [present(process.argv[1], 'this program'), 'member', String(id), join(directory, `n${id}`)];
       const child = processes.start(process.execPath, [...args, ...voters], ['ignore', 'inherit', 'inherit', 'ipc']);
       this.#members.set(id, child);
       return response(child);
@@ -55,36 +47,10 @@ class Group {
   async leader(): Promise<number> {
     return present(await this.run(1, 'leader'), 'a leader');
   }
-
-  kill(id: number): Promise<void> {
-    return this.#rig.processes.kill([present(this.#members.get(id), 'a member')]);
-  }
 }
 
 export async function flotilla(rig: Rig): Promise<Speed> {
   const group = new Group(rig);
   await group.start(IDS);
   return group.run(await group.leader(), 'speed', rig.seconds);
-}
-
-export async function flotillaRemote(rig: Rig): Promise<Speed> {
-  const group = new Group(rig);
-  await group.start(IDS);
-  await group.start([CLIENT]);
-  return group.run(CLIENT, 'speed', rig.seconds);
-}
-
-/** The longest wait of a follower's command, in each of 20 rounds. A member exits if a command was lost or applied twice. */
-export async function failoverPauses(rig: Rig): Promise<number[]> {
-  const group = new Group(rig);
-  await group.start(IDS);
-  const pauses: number[] = [];
-  while (pauses.length < 20) {
-    const leader = await group.leader();
-    const followers = IDS.filter((id) => id !== leader).map((id) => group.run(id, 'oneByOne', 1.5));
-    const [latencies] = await Promise.all([Promise.all(followers), sleep(1000).then(() => group.kill(leader))]);
-    pauses.push(percentile(latencies.flat(), 1));
-    await group.start([leader]);
-  }
-  return pauses;
 }

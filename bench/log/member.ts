@@ -1,5 +1,5 @@
-/** A member or the remote client of a benchmarked `flotilla/log` group. It runs the tasks that its parent sends. */
-import { connectLog, openLog } from '../../src/log/index.ts';
+/** A member of a benchmarked `flotilla/log` group. It runs the tasks that its parent sends. */
+import { openLog } from '../../src/log/index.ts';
 import type { RemoteLog } from '../../src/log/index.ts';
 import type { Speed } from './speed.ts';
 
@@ -22,11 +22,6 @@ export async function runMember(id: number, directory: string, voters: readonly 
     },
   });
   serveTasks(id, log, await log.query((counts) => counts[id] ?? 0), () => log.query(() => log.leadership().leader));
-}
-
-export async function runClient(id: number, voters: readonly string[]): Promise<void> {
-  const log = await connectLog<Command, number>({ servers: voters.map((voter) => voter.replace(/^\d+@/, '')) });
-  serveTasks(id, log, 0, () => Promise.resolve(null));
 }
 
 function serveTasks(
@@ -64,7 +59,6 @@ function serveTasks(
   });
   const tasks: Tasks = {
     leader,
-    oneByOne,
     speed: (seconds) => round(seconds).then(() => round(seconds)),
   };
   process.on('message', ([task, seconds]: [keyof Tasks, number]) => {
@@ -76,6 +70,5 @@ function serveTasks(
 
 export interface Tasks {
   readonly leader: (seconds: number) => Promise<number | null>;
-  readonly oneByOne: (seconds: number) => Promise<number[]>;
   readonly speed: (seconds: number) => Promise<Speed>;
 }

@@ -1,11 +1,11 @@
 /** What the soak measures. The judged figures come from outside the nodes, so that it can judge older releases too. */
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
 import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { present } from '../../raft/index.ts';
 import { residentBytes } from '../node-processes.ts';
-import { diskMiB } from '../resource-samples.ts';
 
 const MIB = 2 ** 20;
 /** Writes a process's memory use after a full collection into the probe's directory. */
@@ -56,4 +56,9 @@ export async function measureIndex(dataDir: string): Promise<{ readonly onDisk: 
   for await (const [key, value] of store.iterator()) bytes += key.length + value.length;
   await store.close();
   return { onDisk, live: bytes / MIB };
+}
+
+/** `du` exits with 1 if a file disappears while it runs, but still prints the total. */
+function diskMiB(path: string): number {
+  return Number.parseInt(spawnSync('du', ['-sk', path], { encoding: 'utf8' }).stdout, 10) / 1024;
 }

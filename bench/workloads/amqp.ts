@@ -94,9 +94,13 @@ async function deliveryLatency(rig: Rig, count: number, figures: Figures): Promi
   figures.latencies('1,000 a second, due to delivered', times);
 }
 
-type Phases = (rig: Rig, scale: number, figures: Figures) => Promise<void>;
+async function phases(rig: Rig, scale: number, figures: Figures): Promise<void> {
+  await throughput(rig, 20_000 * scale, figures);
+  await confirmLatency(rig, 1000 * scale, figures);
+  await deliveryLatency(rig, 2000 * scale, figures);
+}
 
-async function measure(url: string, phases: Phases, figures: Figures, scale: number): Promise<void> {
+async function measure(url: string, figures: Figures, scale: number): Promise<void> {
   const [producers, consumers] = [await connect(url, { noDelay: true }), await connect(url, { noDelay: true })];
   const publisher = await producers.createConfirmChannel();
   const { queue } = await publisher.assertQueue(`flotilla-bench-${Date.now()}`, { arguments: QUEUE_ARGUMENTS });
@@ -111,33 +115,17 @@ async function measure(url: string, phases: Phases, figures: Figures, scale: num
   }
 }
 
-function amqpWorkload(name: string, about: string, phases: Phases): Workload {
-  return {
-    name,
-    about,
-    run: async (flush, figures, { quick, amqpUrl }) => {
-      const scale = quick ? 1 : 8;
-      if (amqpUrl !== null) return measure(amqpUrl.split(',')[0] ?? '', phases, figures, scale);
-      const cluster = await startCluster({ faults: false, protocols: 'amqp', settings: { flush } });
-      try {
-        await measure(`amqp://${cluster.node(1).amqp}`, phases, figures, scale);
-      } finally {
-        await cluster.stop();
-      }
-    },
-  };
-}
-
-const rates: Phases = (rig, scale, figures) => throughput(rig, 20_000 * scale, figures);
-
-export const amqpRate = amqpWorkload('amqp-rate', 'only the throughput of the workload amqp', rates);
-
-export const amqp = amqpWorkload(
-  'amqp',
-  'one quorum queue over AMQP: throughput, confirm latency and delivery latency',
-  async (rig, scale, figures) => {
-    await rates(rig, scale, figures);
-    await confirmLatency(rig, 1000 * scale, figures);
-    await deliveryLatency(rig, 2000 * scale, figures);
+export const amqp: Workload = {
+  name: 'amqp',
+  about: 'one quorum queue over AMQP: throughput, confirm latency and delivery latency',
+  run: async (flush, figures, { quick, amqpUrl }) => {
+    const scale = quick ? 1 : 8;
+    if (amqpUrl !== null) return measure(amqpUrl.split(',')[0] ?? '', figures, scale);
+    const cluster = await startCluster({ faults: false, protocols: 'amqp', settings: { flush } });
+    try {
+      await measure(`amqp://${cluster.node(1).amqp}`, figures, scale);
+    } finally {
+      await cluster.stop();
+    }
   },
-);
+};

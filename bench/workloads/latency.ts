@@ -6,12 +6,7 @@ import type { Figures } from '../figure.ts';
 import { Stretch } from '../node-processes.ts';
 import type { Workload } from './workload.ts';
 
-export async function ackLatency(
-  bench: BenchTarget,
-  figures: Figures,
-  warmUpCount: number,
-  count: number,
-): Promise<void> {
+async function ackLatency(bench: BenchTarget, figures: Figures, warmUpCount: number, count: number): Promise<void> {
   const client = bench.client();
   const topic = await bench.topic(client, 'latency', 1);
   const node = leaderOf(client, topic, 0);

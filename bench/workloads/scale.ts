@@ -1,13 +1,12 @@
-/** How creation, failover, restart, idle CPU and memory grow with the number of partitions and with the size of the log. */
+/** How creation, failover, restart, idle CPU and memory grow with the number of partitions. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminClient } from '../../src/client/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { untilAllSucceed } from '../../src/client/leader-requests.ts';
 import { listOffsets } from '../../src/client/log-offsets.ts';
 import { until } from '../../test/e2e/deadline.ts';
-import { startCluster } from '../../chaos/testing.ts';
 import type { RealCluster } from '../../chaos/testing.ts';
-import { batchOf, connectClient, produceTo, startBenchCluster } from '../bench-cluster.ts';
+import { startBenchCluster } from '../bench-cluster.ts';
 import type { BenchCluster } from '../bench-cluster.ts';
 import type { Figures } from '../figure.ts';
 import { residentBytes, Stretch, writtenBytes } from '../node-processes.ts';
@@ -26,14 +25,11 @@ const SHAPES: readonly Shape[] = [
   { label: '1,000 queues', topics: 1000, partitions: 1, configs: { 'queue.mode': 'queue' } },
   { label: '10,000 partitions', topics: 100, partitions: 100, configs: {} },
 ];
-export const TIMEOUT_MS = 120_000;
-export const PATIENCE = { requestTimeoutMs: 60_000 };
+const TIMEOUT_MS = 120_000;
+const PATIENCE = { requestTimeoutMs: 60_000 };
 const CHECKPOINT_DELAY_MS = 30_000;
-const LOG_TOPIC = 'log';
-const LOG_BATCH = batchOf(500, 1024);
-const LOG_LANES = 8;
 
-export function range(length: number): readonly number[] {
+function range(length: number): readonly number[] {
   return Array.from({ length }, (_, index) => index);
 }
 
@@ -52,7 +48,7 @@ function largestResidentMiB(cluster: RealCluster): number {
 }
 
 /** Resolves when every partition has `inSync` in-sync replicas and its leader has answered a request. */
-export async function untilServed(client: KafkaClient, topics: readonly string[], inSync: number): Promise<void> {
+async function untilServed(client: KafkaClient, topics: readonly string[], inSync: number): Promise<void> {
   const partitionsOf = (topic: string) => client.metadata.topics.get(topic)?.partitions ?? [];
   const isReady = (topic: string): boolean =>
     partitionsOf(topic).length > 0 &&
@@ -113,7 +109,7 @@ async function measureFailures(bench: BenchCluster, figures: Figures, shape: Sha
 }
 
 /** Waits for the checkpoint that follows the last change, which writes a file for every partition. */
-export async function untilCheckpointed(pids: readonly number[]): Promise<void> {
+async function untilCheckpointed(pids: readonly number[]): Promise<void> {
   await sleep(CHECKPOINT_DELAY_MS);
   await until('idle nodes', TIMEOUT_MS, async () => {
     const before = writtenBytes(pids);
@@ -144,58 +140,6 @@ export const scale: Workload = {
       }
     } finally {
       await Promise.all([...running.values()].map((bench) => bench.close()));
-    }
-  },
-};
-
-async function withClient(cluster: RealCluster, use: (client: KafkaClient) => Promise<unknown>): Promise<void> {
-  const client = connectClient(cluster.bootstrap);
-  try {
-    await use(client);
-  } finally {
-    client.close();
-  }
-}
-
-async function append(client: KafkaClient, bytes: number): Promise<void> {
-  await untilServed(client, [LOG_TOPIC], 1);
-  const batches = range(Math.ceil(bytes / LOG_BATCH.length)).values();
-  const lane = async (): Promise<void> => {
-    while (batches.next().done !== true) await produceTo(client, 1, LOG_TOPIC, [{ partition: 0, records: LOG_BATCH }]);
-  };
-  await Promise.all(range(LOG_LANES).map(lane));
-}
-
-async function measureRestarts(cluster: RealCluster, figures: Figures, label: string): Promise<void> {
-  const start = async (): Promise<void> => {
-    await cluster.start('all');
-    await withClient(cluster, (client) => untilServed(client, [LOG_TOPIC], 1));
-  };
-  figures.add(`${label}: RSS after writing`, largestResidentMiB(cluster), 'MiB');
-  await cluster.kill('all');
-  await timed(figures, `${label}: restart after kill -9 until served`, start);
-  await cluster.stopNode('all');
-  await timed(figures, `${label}: restart after SIGTERM until served`, start);
-  figures.add(`${label}: RSS after that restart`, largestResidentMiB(cluster), 'MiB');
-}
-
-export const logSize: Workload = {
-  name: 'log-size',
-  about: 'one node with 1 and 10 GB in one partition: restart and memory',
-  run: async (flush, figures, { quick }) => {
-    const cluster = await startCluster({ faults: false, nodes: 1, settings: { flush } });
-    try {
-      const topic = { name: LOG_TOPIC, partitions: 1, replicationFactor: 1, configs: {} };
-      await withClient(cluster, (client) => new AdminClient(client).createTopic(topic));
-      let written = 0;
-      for (const gigabytes of quick ? [0.1, 1] : [1, 10]) {
-        const bytes = (gigabytes - written) * 1e9;
-        await withClient(cluster, (client) => append(client, bytes));
-        written = gigabytes;
-        await measureRestarts(cluster, figures, `${gigabytes} GB`);
-      }
-    } finally {
-      await cluster.stop();
     }
   },
 };

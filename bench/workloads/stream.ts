@@ -12,7 +12,7 @@ import { nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { batchOf, fetchFrom, leaderOf, produceTo } from '../bench-cluster.ts';
 import { openTarget } from '../bench-target.ts';
 import type { BenchTarget } from '../bench-target.ts';
-import type { Figures } from '../figure.ts';
+import { Figures } from '../figure.ts';
 import { deviceWrittenBytes, residentBytes, Stretch } from '../node-processes.ts';
 import type { Workload } from './workload.ts';
 
@@ -31,7 +31,7 @@ export interface Shape {
 export const WIDE: Shape = { valueBytes: 1024, partitions: 200, batchBytes: 64 * 1024 };
 
 /** Writes and removes a few gigabytes, so that the guest has its memory from the host. */
-export function warmMemory(): void {
+function warmMemory(): void {
   const path = join(tmpdir(), `flotilla-bench-${process.pid}`);
   const chunk = Buffer.alloc(8 << 20, 1);
   const file = openSync(path, 'w');
@@ -79,7 +79,7 @@ export function streamSender(
   };
 }
 
-export async function stream(
+async function stream(
   bench: BenchTarget,
   figures: Figures,
   shape: Shape,
@@ -130,7 +130,7 @@ export async function readToEnd(client: KafkaClient, topic: string, from: number
   }
 }
 
-export async function catchUp(
+async function catchUp(
   bench: BenchTarget,
   figures: Figures,
   topic: string,
@@ -148,38 +148,36 @@ export async function catchUp(
   figures.add(`${label} other work on the machine`, otherCores * 100, '% of a core');
 }
 
-function streamWorkload(name: string, shape: Shape, about: string): Workload {
-  const { valueBytes, partitions } = shape;
-  return {
-    name,
-    about,
-    run: async (flush, figures, { quick, running }) => {
-      const total = (quick ? 300 : 1500) * 1e6 * (valueBytes < 1000 ? 0.4 : 1);
-      const bench = await openTarget(flush, running);
-      try {
-        await stream(bench, figures, shape, total, 'cold');
-        warmMemory();
-        const topic = await stream(bench, figures, shape, total, 'warm');
-        if (partitions === 1) await catchUp(bench, figures, topic, valueBytes, 'catch-up');
-      } finally {
-        await bench.close();
-      }
-    },
-  };
-}
+const KIB_RECORDS: Shape = { valueBytes: 1024, partitions: 1 };
 
-export const stream1024 = streamWorkload(
-  'stream-1k',
-  { valueBytes: 1024, partitions: 1 },
-  '1-KiB records, acks=all, RF 3, one partition; then read back',
-);
-export const stream100 = streamWorkload(
-  'stream-100',
-  { valueBytes: 100, partitions: 1 },
-  '100-B records, acks=all, RF 3, one partition; then read back',
-);
-export const streamWide = streamWorkload(
-  'stream-wide',
-  WIDE,
-  '1-KiB records, acks=all, RF 3, 200 partitions in batches of 64 KiB',
-);
+export const stream1024: Workload = {
+  name: 'stream-1k',
+  about: '1-KiB records, acks=all, RF 3, one partition; then read back',
+  run: async (flush, figures, { quick, running }) => {
+    const total = (quick ? 300 : 1500) * 1e6;
+    const bench = await openTarget(flush, running);
+    try {
+      await stream(bench, figures, KIB_RECORDS, total, 'cold');
+      warmMemory();
+      const topic = await stream(bench, figures, KIB_RECORDS, total, 'warm');
+      await catchUp(bench, figures, topic, KIB_RECORDS.valueBytes, 'catch-up');
+    } finally {
+      await bench.close();
+    }
+  },
+};
+
+export const streamRate: Workload = {
+  name: 'stream-rate',
+  about: '1 GB of 1-KiB records to one partition, after a warm-up of 300 MB',
+  run: async (flush, figures, { quick, running }) => {
+    const scale = quick ? 0.02 : 1;
+    const bench = await openTarget(flush, running);
+    try {
+      await stream(bench, new Figures('warm-up', '', () => undefined), KIB_RECORDS, 3e8 * scale, 'warm-up');
+      await stream(bench, figures, KIB_RECORDS, 1e9 * scale, '1-KiB');
+    } finally {
+      await bench.close();
+    }
+  },
+};

@@ -11,8 +11,6 @@ export interface Workload {
 export interface WorkloadOptions {
   /** Shorter runs, for a look. */
   readonly quick: boolean;
-  /** Null: the workload's own number. */
-  readonly partitions: number | null;
   /** Null: until the rate is level. */
   readonly warmUpMs: number | null;
   /** Null: the workload starts a cluster. */

@@ -1,4 +1,4 @@
-/** `npm run task -- failover:amqp`: the crash test of `../failover.ts` with amqplib. */
+/** `npm run task -- failover amqp`: the crash test of `../failover.ts` with amqplib. */
 import { connect } from 'amqplib';
 import { runFailover } from '../failover.ts';
 

@@ -1,5 +1,5 @@
 /**
- * `npm run task -- interop:amqp`: stock AMQP clients against Flotilla, compared with their recorded outcomes on
+ * `npm run task -- interop amqp`: stock AMQP clients against Flotilla, compared with their recorded outcomes on
  * RabbitMQ. See `../suite.ts`.
  */
 import { cpSync } from 'node:fs';

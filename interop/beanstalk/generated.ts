@@ -1,5 +1,5 @@
 /**
- * `npm run task -- generated:beanstalk`: compares Flotilla with beanstalkd on generated command sequences.
+ * `npm run task -- generated beanstalk`: compares Flotilla with beanstalkd on generated command sequences.
  * ../generated.ts has the options.
  */
 import { once } from 'node:events';

@@ -1,5 +1,5 @@
 /**
- * `npm run task -- interop:beanstalk [DRIVER ...]`:
+ * `npm run task -- interop beanstalk [DRIVER ...]`:
  * runs each driver against a fresh beanstalkd and a fresh three-node cluster, and compares
  * the lines that it prints. A driver takes one address per node. `BEANSTALKD` names the program if it is not on the path.
  */

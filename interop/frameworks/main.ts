@@ -1,5 +1,5 @@
 /**
- * `npm run task -- interop:frameworks`: Java frameworks against Flotilla, compared with their recorded outcomes on Kafka.
+ * `npm run task -- interop frameworks`: Java frameworks against Flotilla, compared with their recorded outcomes on Kafka.
  * A driver gets two addresses: the cluster, and a second one that MirrorMaker copies to. See `../suite.ts`.
  */
 import { join } from 'node:path';

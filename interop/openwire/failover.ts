@@ -1,5 +1,5 @@
 /**
- * `npm run task -- failover:openwire [5|6]`: Spring Boot's transacted listener, with ActiveMQ's client of that version. Each node is killed
+ * `npm run task -- failover openwire [5|6]`: Spring Boot's transacted listener, with ActiveMQ's client of that version. Each node is killed
  * in turn. Every input must give exactly one output.
  */
 import { spawn } from 'node:child_process';

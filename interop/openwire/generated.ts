@@ -1,4 +1,4 @@
-/** `npm run task -- generated:openwire [--seed FIRST] [--sequences N] [--cache FILE]`: JMS sequences on three nodes and on ActiveMQ. */
+/** `npm run task -- generated openwire [--seed FIRST] [--sequences N] [--cache FILE]`: JMS sequences on three nodes and on ActiveMQ. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';

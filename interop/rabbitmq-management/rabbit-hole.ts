@@ -1,5 +1,5 @@
 /**
- * `npm run task -- interop:rabbit-hole`: rabbit-hole's own specs, unchanged, compared with their recorded results on RabbitMQ.
+ * `npm run task -- interop rabbit-hole`: rabbit-hole's own specs, unchanged, compared with their recorded results on RabbitMQ.
  * They need a new server on the default ports, and delete its queues and policies. See `../suite.ts`.
  */
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** `npm run task -- failover:rocketmq`: the crash test, with the Java client 5.5. A message counts as confirmed with SEND_OK. */
+/** `npm run task -- failover rocketmq`: the crash test, with the Java client 5.5. A message counts as confirmed with SEND_OK. */
 import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';

@@ -1,5 +1,5 @@
 /**
- * `npm run task -- interop:rocketmq`: RocketMQ's clients and `mqadmin` on Flotilla, compared with their recorded outcomes on RocketMQ.
+ * `npm run task -- interop rocketmq`: RocketMQ's clients and `mqadmin` on Flotilla, compared with their recorded outcomes on RocketMQ.
  * All requests are signed. interop/README.md describes the server for `--record`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';

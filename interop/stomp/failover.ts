@@ -1,4 +1,4 @@
-/** `npm run task -- failover:stomp`: the crash test, with @stomp/stompjs over WebSocket. A message counts as confirmed with its receipt. */
+/** `npm run task -- failover stomp`: the crash test, with @stomp/stompjs over WebSocket. A message counts as confirmed with its receipt. */
 import { connectStomp } from '../../test/e2e/stomp-client.ts';
 import { runFailover } from '../failover.ts';
 

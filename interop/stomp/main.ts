@@ -1,8 +1,8 @@
 /**
- * `npm run task -- interop:stomp`: stock STOMP clients on Flotilla, compared with their recorded outcomes on ActiveMQ.
+ * `npm run task -- interop stomp`: stock STOMP clients on Flotilla, compared with their recorded outcomes on ActiveMQ.
  *
  * To record, start `activemq/Broker.java` as interop/README.md describes, and run
- * `STOMP_TCP=1 npm run task -- interop:stomp --record ADDRESS`.
+ * `STOMP_TCP=1 npm run task -- interop stomp --record ADDRESS`.
  */
 import { join } from 'node:path';
 import { startCluster } from '../../chaos/testing.ts';

@@ -1,4 +1,4 @@
-/** Sequences on which Flotilla once differed from RabbitMQ 4.3.6, with RabbitMQ's outcomes. `npm run task -- generated:amqp` finds more. */
+/** Sequences on which Flotilla once differed from RabbitMQ 4.3.6, with RabbitMQ's outcomes. `npm run task -- generated amqp` finds more. */
 import { expect, it } from 'vitest';
 import { runSequence, untilExpected } from '../../interop/amqp/generated/run.ts';
 import { readCases } from '../../interop/generated.ts';

@@ -170,13 +170,10 @@ describe('documents', () => {
     expect(named.filter((name) => !listed.includes(`\n  ${name} `))).toEqual([]);
   });
 
-  it('name every task that `npm run task` lists', () => {
-    const listed = execFileSync(process.execPath, [join(root, 'scripts/task.mjs')], { encoding: 'utf8' });
-    const tasks = listed.match(/(?<=^ {2})[a-z][\w:-]*/gm) ?? [];
-    const pages = documents().filter((path) => path !== 'CHANGELOG.md');
-    const named = pages.flatMap((path) => read(path).match(/(?<=`|task -- )[a-z][\w:-]*/g) ?? []);
-    expect(tasks).toContain('bench');
-    expect(tasks.filter((name) => !named.includes(name))).toEqual([]);
+  it('describe every task at the top of its entry', () => {
+    const entries = read('scripts/task.mjs').match(/(?<=task\('\w+', ')[^']+/g) ?? [];
+    expect(entries.length).toBeGreaterThan(20);
+    expect(entries.filter((path) => !read(path).startsWith('/**'))).toEqual([]);
   });
 
   it.each(tables)('%s has the whole table %s', (page, header, rows) => {

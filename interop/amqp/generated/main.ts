@@ -1,5 +1,5 @@
 /**
- * `npm run task -- generated:amqp`: compares Flotilla with the RabbitMQ 4.3 at `RABBITMQ_URL` on generated sequences of operations.
+ * `npm run task -- generated amqp`: compares Flotilla with the RabbitMQ 4.3 at `RABBITMQ_URL` on generated sequences of operations.
  * `FLOTILLA_NODES` sets the size of Flotilla's cluster (default 3). See `../../generated.ts` for the options.
  */
 import { randomBytes } from 'node:crypto';

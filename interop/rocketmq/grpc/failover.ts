@@ -1,4 +1,4 @@
-/** `npm run task -- failover:rocketmq-grpc`: kill -9 of the leader and then of all nodes, under rocketmq-client-nodejs. */
+/** `npm run task -- failover rocketmq/grpc`: kill -9 of the leader and then of all nodes, under rocketmq-client-nodejs. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import rocketmq from 'rocketmq-client-nodejs';
 import { runFailover } from '../../failover.ts';

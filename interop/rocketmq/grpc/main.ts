@@ -1,5 +1,5 @@
 /**
- * `npm run task -- interop:rocketmq-grpc`: RocketMQ's gRPC clients on Flotilla, compared with their recorded outcomes on RocketMQ's proxy.
+ * `npm run task -- interop rocketmq/grpc`: RocketMQ's gRPC clients on Flotilla, compared with their recorded outcomes on RocketMQ's proxy.
  * All requests are signed. interop/README.md describes the server for `--record`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
