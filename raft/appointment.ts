@@ -9,6 +9,8 @@
  * - The floor of terms is the greatest of: metadata, last batch, highest accepted. A replica that is ahead of its metadata
  *   (an append of a higher term came first) follows that term at once: only the committed appointee can hold it.
  * - Appointments older than the floor are kept for what they say of the ISR, and lead to nothing.
+ *
+ * Unlike a quorum leader, an isr leader writes no batch to open its term, because clients count records by their offsets.
  */
 import { assert } from './assert.ts';
 import type { Assignment } from './input.ts';

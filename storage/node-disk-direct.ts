@@ -6,6 +6,9 @@
  * ```
  * The caller writes the head and the rest through the page cache. So a direct write never touches a block that holds older bytes,
  * and the file gets no padding. It is durable only after `fdatasync`, like any other write.
+ *
+ * Followers write bulk data this way. After a failover, consumers that are behind the tail therefore read from the new leader's
+ * disk.
  */
 import { closeSync, constants, fstatSync, openSync, read, statfsSync, write } from 'node:fs';
 import { present } from '../raft/index.ts';

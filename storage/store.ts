@@ -143,7 +143,7 @@ export interface Store {
   readonly groups: readonly FoundGroup[];
   readonly metadataSnapshots: SnapshotStore;
   readonly space: SpaceAccount;
-  /** True when the directory holds no log, no hard state, no snapshot: it may take part in a bootstrap (docs/internals/replication.md). */
+  /** True when the directory holds no log, no hard state, no snapshot: it may take part in a bootstrap (docs/internals/membership.md). */
   readonly empty: boolean;
   /** Raises the directory's format to the cluster's feature level, after which older releases refuse it. Ignores lower levels. */
   setFeatureLevel(level: number): Promise<void>;

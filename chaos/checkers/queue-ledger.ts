@@ -1,6 +1,12 @@
 /**
  * The messages of one queue partition, replayed from its committed log without the engine's code. Every state change must be
  * one that the policy allows at that point (Q1 to Q4, Q6 to Q8).
+ *
+ * These are allowed:
+ * - Q3: a message has one holder only within a leader term.
+ * - Q4: a kick, or an acquisition by offset, delivers a message before it is due.
+ * - Q7: with the order `group`, one consumer may hold several messages of a key.
+ * - Q8: a consumer may pass over suspects, other consumers' groups and messages in a hole.
  */
 import { readOptions } from '../../src/message/index.ts';
 import type { Cause, Change, MessageState, Receipt, Run } from '../../src/queue/engine/machine/index.ts';

@@ -5,6 +5,9 @@
  *   A14  the sends, acknowledgements and commits of a client that has left take effect, in order
  *   D16  overload does not change the order of a producer's batches
  *   L20  a pause costs no client much more than the pause
+ *
+ * A14 does not cover HTTP requests, which end with their connection, or gRPC calls. D16 allows a second copy of a batch after
+ * the wait for replicas has timed out.
  */
 import type { Random } from '../../raft/index.ts';
 import { AdminClient, openClient } from '../../src/client/index.ts';

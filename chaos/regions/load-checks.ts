@@ -7,6 +7,8 @@
  *
  * A node's outage excuses what happens to that node, and a move the elections of its partition. Leadership may go to a
  * more preferred replica. Writes get longer around such an election.
+ *
+ * A loaded round trip is the longest round trip plus, in each direction, the queue that `shape.ts` allows on a full link.
  */
 import { checked } from '../activity.ts';
 import { violated, Violation } from '../workload/index.ts';

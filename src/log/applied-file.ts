@@ -3,6 +3,9 @@
  *
  * Its one record is overwritten before callers hear of their results, and synced only on close. So it is exact after a killed process,
  * and may be old or torn after a power loss. The log does not depend on it: without a record, a replay is not checked.
+ *
+ * The record is nine f64, then a CRC u32: the version, the batch's end and term, and three pairs of command index and digest
+ * sum.
  */
 import { crc32c } from '../../storage/index.ts';
 import type { Disk, DiskFile } from '../../storage/index.ts';

@@ -1,4 +1,8 @@
-/** Connects the repair and the scrub to the logs of one directory. */
+/**
+ * Connects the repair and the scrub to the logs of one directory.
+ *
+ * Embedded logs send no hole marks, so members with and without batch lists work together.
+ */
 import type { GroupId } from '../../raft/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import { LogRepairs, Scrubber } from '../replication/repair/index.ts';

@@ -1,4 +1,8 @@
-/** The file that says which group a log belongs to. It is written before the replica talks to any peer. */
+/**
+ * The file that says which group a log belongs to. It is written before the replica talks to any peer.
+ *
+ * It is a CRC u32, and then JSON.
+ */
 import type { LogPosition, Voter } from '../../raft/index.ts';
 import { crc32c, isJsonObject, isListOf, isName, isVoters, readJson } from '../../storage/index.ts';
 import type { Disk } from '../../storage/index.ts';

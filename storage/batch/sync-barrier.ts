@@ -4,6 +4,8 @@
  *
  * Its base sequence is -2. Readers take any negative base sequence as none.
  * Every transaction marker is one too, because the coordinator forgets a transaction once its markers are committed.
+ *
+ * A replica outside the ISR follows the log start without having the barrier. Only an unclean election can expose that.
  */
 import { readBatchHeader } from './batch-header.ts';
 

@@ -3,6 +3,8 @@
  *
  * The packages' JavaScript wrappers are not used: they load asynchronously, keep one instance for ever, and zstddec's ignores error
  * codes. This file depends on their internal layout, so both versions are pinned. See docs/internals/compression.md.
+ *
+ * After changing either version, run the tests in test/storage/compression.
  */
 import { decoderBinary, encoderBinary } from './zstd-binaries.ts';
 

@@ -7,6 +7,8 @@
  *  log-number   the next log's number          deleting/<log>   a log whose directory is still to be removed
  * ```
  * All JSON with a version where the form may change.
+ *
+ * Releases before 0.6.0 ignore the identity's `claimedBy`, and those before 0.8.0 its `rescue` and `isReplaced`.
  */
 import { directoryId, incarnation, nodeId } from '../../raft/index.ts';
 import type { Incarnation } from '../../raft/index.ts';

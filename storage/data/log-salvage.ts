@@ -1,6 +1,12 @@
 /**
  * Makes a log usable that cannot be reopened as it is. What it gives up goes to the quarantine first.
  * See "Rebuilding" in docs/internals/replica-stages.md.
+ *
+ * - After a failed write or sync, or damage after the checkpoint, the batches with certain offsets and terms stay.
+ * - If the rescued journal records are lost, the log returns to its checkpoint, less what it has truncated since.
+ * - If the directory is missing, the log starts empty.
+ *
+ * For an operator it keeps more: every batch in the segments, and the log end if that is known. Missing records become holes.
  */
 import { assert, isUpToDate, offset, term } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';

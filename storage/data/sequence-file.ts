@@ -3,7 +3,12 @@
  *
  * Neither can tell a lost tail from a write that a crash interrupted, so the number is kept outside both. It is written after the
  * sync it reports, which makes it a lower bound: exact after a process crash, possibly older after a power loss. Losing the file
- * loses no data. The layout is in docs/internals/formats.md.
+ * loses no data.
+ *
+ * ```
+ *   0 magic 'FLSQ' | 4 salt u32 | 8 life u32 | 12 store batch i64 | 20 journal sequence i64 | 28 crc u32
+ *   from format 8: | 32 node id u32 | 36 crc of the node id u32
+ * ```
  */
 import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';

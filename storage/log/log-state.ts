@@ -4,7 +4,7 @@
  * ```
  *  state = fold(checkpointed state, operations after it)      the same code live and at replay
  * ```
- * Pure and synchronous. `termAt` of the core and the term index on disk come from here (docs/internals/replication.md: positions).
+ * Pure and synchronous. `termAt` of the core and the term index on disk come from here.
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { BatchPosition, HardState, LogPosition, Offset, Term, TermStart, Voter } from '../../raft/index.ts';

@@ -1,6 +1,9 @@
 /**
  * The rules of a fill from a donor that is damaged where the two logs must be compared. The other donors stand in there, but any
  * of them may lack the tombstone or marker that ended a record. See docs/internals/repair.md.
+ *
+ * In a segment without a batch list, holes are filled even if a marker may be lost, so an aborted batch can lose its marker
+ * there.
  */
 import type { Offset } from '../../raft/index.ts';
 import { isEmptyBatch } from '../batch/index.ts';

@@ -5,6 +5,9 @@
  *  copy from the handle, sync, read back ─▶ a file that has taken the name is copied to the quarantine ─▶ rename ─▶ close the handle
  * ```
  * Without space for that, the records that the journal is about to release go to a *partial copy*: a sparse file under the segment's name.
+ *
+ * If those records do not fit either, the journal is released anyway, because freeing space needs checkpoints. After a restart,
+ * the whole segment is then a hole.
  */
 import { DiskError, remakeDirectory } from '../disk.ts';
 import type { DiskFile } from '../disk.ts';

@@ -1,6 +1,8 @@
 /**
  * A node with many idle logs serves before it has checked their files (`Broker.hasUncheckedLogs`), so it may be elected with a damaged log.
  * A replica neither sends nor acknowledges appends before its check. Only an ISR of one can therefore contain an unchecked log.
+ *
+ * Such a node also wins no unclean election. A requested one, and `partition recover`, wait a limited time for its checks.
  */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage, Partition } from './image.ts';

@@ -4,6 +4,9 @@
  * A failover or restart changes every partition. A new term costs each replica a journal record and a round trip, and busy partitions
  * would wait behind thousands of idle ones. So an idle replica is assigned when it is used, or else in a background slice.
  * To the replication protocol that is metadata arriving late, which it must tolerate anyway.
+ *
+ * An unused partition resumes its retention and queue timers, and refills its ISR, only with its slice. Two costs still grow
+ * with all partitions: each has a record in the controller's batch, and a starting node builds each replica in memory.
  */
 import { millis } from '../../../raft/index.ts';
 import type { GroupId } from '../../../raft/index.ts';

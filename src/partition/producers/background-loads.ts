@@ -1,6 +1,8 @@
 /**
  * Loads the producer state of idle replicas, a few at a time. With thousands at once, clients' reads would queue behind them, and they
  * would empty the store's buffer pool. They wait for nothing else, because these reads also find damage.
+ *
+ * A request loads its partition's state at once. Until that is done, fetches report no last stable offset.
  */
 import { RECOVERY_CONCURRENCY } from '../../../storage/index.ts';
 import type { ProducerTracker } from './producer-tracker.ts';

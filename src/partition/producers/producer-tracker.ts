@@ -10,7 +10,7 @@
  *
  * While a rebuild runs, batches that are appended meanwhile are read by it from the log, because it goes on until
  * the log's end; a cut makes it stop, and nothing that it still reads is applied. A leader serves writes only when the
- * state covers its log (docs/internals/replication.md); those who wait go in the order in which they came, before any that comes later.
+ * state covers its log; those who wait go in the order in which they came, before any that comes later.
  */
 import { offset } from '../../../raft/index.ts';
 import type { LogPosition, Offset } from '../../../raft/index.ts';

@@ -10,7 +10,7 @@ type QuorumStart = Pick<RecoveredLog, 'initialVoters' | 'termFloor' | 'firstLead
 /**
  * The first voters are the same for every replica at any time: one whose disk was replaced before the first election is another
  * voter. An empty replica of a partition that has had a leader may have forgotten its vote, so it waits until the log names the
- * voters (docs/internals/replication.md).
+ * voters.
  */
 export function quorumStart(
   image: MetadataImage,

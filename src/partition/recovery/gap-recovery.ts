@@ -5,6 +5,9 @@
  *  verify and repair all replicas ─▶ narrow their holes ─▶ repair again ─▶ plan ─▶ metadata ─▶ every replica writes the gaps
  * ```
  * Nothing is given up before the metadata has the plan, and from then on each replica's `GapWriter` finishes by itself.
+ *
+ * Below feature level 5 the metadata cannot hold the plan, so the leader sends it to the replicas that it reaches. The others
+ * copy the gap if they have a hole there, and otherwise keep their records.
  */
 import type { NodeId } from '../../../raft/index.ts';
 import { describeFailure, failureOf, isName, isWhole } from '../../../storage/index.ts';

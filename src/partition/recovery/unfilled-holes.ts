@@ -1,4 +1,9 @@
-/** When a leader gives way because of a hole that it cannot fill. See docs/internals/repair.md. */
+/**
+ * When a leader gives way because of a hole that it cannot fill. See docs/internals/repair.md.
+ *
+ * If no other replica may lead, as when exactly half of the voters have the range, nothing commits until an operator accepts the
+ * loss. If enough replicas have received the range, it can commit although all their copies are damaged.
+ */
 import type { NodeId, Offset, Status } from '../../../raft/index.ts';
 import { partitionVoters } from '../../cluster/metadata/index.ts';
 import type { Partition as PartitionRecord } from '../../cluster/metadata/index.ts';

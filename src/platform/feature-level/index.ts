@@ -1,18 +1,69 @@
 /**
  * Cluster feature levels. A node writes a new metadata record, peer item or disk format only after the committed metadata has
  * reached the level that introduces it. The level never decreases. See docs/internals/feature-levels.md.
+ *
+ * Each level below lists the stored formats that it adds. These are written at any level, because older releases ignore them: a
+ * sync barrier's base sequence, the saved state `producers-expired`, the end offset in a producer's row, a queue's totals of
+ * forwarded messages by cause, and the record headers `routing.bcc` and `stomp-timestamp`.
  */
 import { VERSION } from '../../version.ts';
 
 export const FeatureLevel = {
   /** The formats of the first release. A cluster whose metadata names no level is at this one. */
   Base: 1,
+  /**
+   * - Journal references.
+   * - Queue control records, forwarded batches and share state.
+   * - Metadata for voters, reassignments, users, ACLs, quotas and routing.
+   */
   V2: 2,
+  /**
+   * - Metadata: `subscription-set`, `account-set`, `permission-set`, `mirror-set`, `mirror-topic-set`, a topic's import owner and
+   *   `import-finished`.
+   * - Queues: uncounted deliveries, body sizes in changes and index rows, parked messages, and the history's finish times,
+   *   `forget` entries and replay batches. The notes `registered`, `backlog/N` and `deletion/seal`.
+   * - Bit 14 of a batch's attributes, which marks unverified headers.
+   * - The directory `workers/`.
+   */
   V3: 3,
+  /**
+   * - Metadata: `broker-demoted`, `overrides-set`, the flag `hasUncheckedLogs`, and instances of virtual hosts and delayed
+   *   exchanges.
+   * - Schema contexts and rule sets.
+   * - Erasure marks, prepared settlements, job ids and control batches of type 1001.
+   */
   V4: 4,
+  /**
+   * - Metadata: `gaps-set`, `cluster-event` and the events in snapshots; `starts_quorum` and `imported_term` of restored quorum
+   *   topics; changes of a quorum partition's ISR; `upgraded_at` in `feature-level-set` and snapshots; bases of job ids in
+   *   `topic-removed`, `id-base-raised`, snapshots and topic ids.
+   * - Storage: hole marks, `.checksums` files, rescued records in `journal/`, producers' start states and the saved state
+   *   `append-times`. In group records: `reached`, `rebuildTo`, `firstTimestamps`, `salts` and `leftovers`.
+   * - Queues: the config `queue.transient`, with `ifTransient` and `logEnd` in such a queue's seal, and the note `routing/idle`.
+   * - Groups: the offset metadata `rocketmq`, and tag 10000 (empty since) in a consumer group's epoch record.
+   */
   V5: 5,
+  /**
+   * - Metadata: `autopilot-set`, `placement-set` and their state in snapshots; a reassignment's `goal`; `wasEligible` in a
+   *   partition's lossy replicas.
+   * - Storage: `.batches` files, and `lists` and `reached.truncatedTo` in group records.
+   * - Calls: `autopilot.*`, `bulk-begin`, `bulk-step`, `redrive-mark-once`, the `run` of `history-erase`, and `wantsReport`,
+   *   `wantsFound` and `hasUnproven` in `repair.copy`.
+   * - Queues: the note `runs/progress`, and format 3 of an index checkpoint, with its buffers, discarded trees and unfinished
+   *   policy changes.
+   */
   V6: 6,
+  /**
+   * - The matched term in the journal's hard states and in group records.
+   * - Metadata: `matched_term` and `is_shortened` in a partition's lossy replicas; node settings in registrations, snapshots and
+   *   `broker-settings-set`; a mirror's known brokers; the config `autopilot.replication.factor`.
+   */
   V7: 7,
+  /**
+   * - Metadata: `rescue-set`, and the last rescue and forced quorum in snapshots.
+   * - The node id in the sequence file.
+   * - Two tagged fields of an offset commit that Kafka lacks: its loss term (10000) and the expiry that its client chose (10001).
+   */
   V8: 8,
 } as const;
 

@@ -3,6 +3,9 @@
  *
  * That a page is cached does not show that it is the one we wrote: it may have been changed, or evicted and read back from a bad disk.
  * Another process must open the file for that, which inotify reports. Our own disk reads show in the process's I/O counter.
+ *
+ * A send runs on the event loop, right after the check that its pages are cached. It can still wait for the file system's
+ * journal, or for a page that was evicted just after the check.
  */
 import { closeSync, constants, fstatSync, readSync } from 'node:fs';
 import type { BigIntStats } from 'node:fs';

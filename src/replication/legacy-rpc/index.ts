@@ -6,6 +6,8 @@
  *  http.call    ["NAME",ARGUMENT]\n                          ─▶  JSON
  *  http.call    ["kafka",CLIENT]\n │ Kafka request frame     ─▶  Kafka response frame, or nothing
  * ```
+ *
+ * Declare new methods with `defineMethod`, not here.
  */
 import { Buffer } from 'node:buffer';
 import { WireCodec } from '../../kafka-wire/index.ts';

@@ -12,6 +12,13 @@
  * The window is what the path holds without a queue, plus what the link carries in one least round trip (within `QUEUE_MS`).
  * It shrinks while it is not used, as in RFC 7661, because the link may have become narrower meanwhile.
  * A full link hides a change of the least delay, so it is left to run empty now and then.
+ *
+ * Limits:
+ * - A link that becomes much narrower while it is in use, or in a pause of under 3 s, still gets the old window once. That can
+ *   cause an election.
+ * - The least queue time keeps the window open between the turns of a busy event loop. Below about 2 Mbit/s, the least window
+ *   alone takes more than 250 ms.
+ * - Each pair of nodes has its own window, so several workers behind one link queue more in the network than one node would.
  */
 const KIB = 1024;
 const WINDOW_MIN = 64 * KIB;

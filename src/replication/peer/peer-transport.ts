@@ -30,7 +30,7 @@ export interface PeerIdentity {
   readonly software: Software;
   /** Null before the node has learned it. Two different ones never talk. */
   readonly clusterId: string | null;
-  /** Its data directory was empty when it started and nothing was written since (bootstrap, docs/internals/replication.md). */
+  /** Its data directory was empty when it started and nothing was written since (bootstrap, docs/internals/membership.md). */
   readonly empty: boolean;
   /** How far it had applied the metadata at the handshake, if that registers its directory. */
   readonly registeredIn?: LogPosition | undefined;

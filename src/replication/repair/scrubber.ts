@@ -2,6 +2,9 @@
  * The background scrub: once in each interval, a throttled pass reads every replica of this node, and compares it with that of
  * the next node that can be read. Between passes, and without known damage, its timer fires once an hour.
  * See docs/internals/repair.md.
+ *
+ * Each replica is therefore read twice in an interval: in its own node's pass, and in a neighbour's. Damage that was known
+ * before a restart is read again at once, even if the scrub is off.
  */
 import { millis, offset } from '../../../raft/index.ts';
 import type { GroupId, NodeId } from '../../../raft/index.ts';

@@ -1,6 +1,9 @@
 /**
  * Bounds the unacknowledged bytes that all groups of a node send to one peer that is catching up. The windows of many groups
  * together would overflow that peer's write backlog, and whatever it drops has to be sent again.
+ *
+ * The window is at most a quarter of the node's own backlog limit, so a peer with the same memory budget can take four leaders
+ * at once.
  */
 import type { CoreState, NodeId } from '../../../raft/index.ts';
 

@@ -1,4 +1,9 @@
-/** The declaration of a stream between nodes, and its two ends. A stream opens with a request and ends with a result. */
+/**
+ * The declaration of a stream between nodes, and its two ends. A stream opens with a request and ends with a result.
+ *
+ * Nodes trust their peers, so most methods do not check every field. But a failed assertion in a handler ends the process:
+ * declare `isRequest` if a field of the request could fail one.
+ */
 import type { RequestCheck } from './method.ts';
 import type { RpcError, RpcResult } from './result.ts';
 

@@ -2,6 +2,8 @@
  * The state that a log's deleted prefix leaves behind. Unlike a saved state, it cannot wait for a checkpoint: no replay brings it back.
  *
  * Truncations and resets leave it in place. The reader checks that the log still has its offset and term.
+ *
+ * The value of `state/<log>/start` is that offset (8 bytes), that term (4 bytes), and then the state.
  */
 import { millis, offset, term } from '../../../raft/index.ts';
 import type { Clock } from '../../clock.ts';

@@ -2,6 +2,8 @@
  * DeleteRecords: moves the log start up to an offset (-1: the high watermark). Answered when every ISR member (of quorum topics:
  * every voter), the leader included, has it durably: no later leader can bring back what was deleted (docs/internals/replication.md). With
  * REQUEST_TIMED_OUT nothing is promised: the leader has deleted it, and the next one may still have it.
+ *
+ * The leader deletes at once, as in Kafka. Waiting for the others would block reads from the start while a replica is down.
  */
 import { millis, offset as toOffset } from '../../../../raft/index.ts';
 import type { Offset } from '../../../../raft/index.ts';
