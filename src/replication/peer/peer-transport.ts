@@ -97,7 +97,7 @@ export interface PeerEvents {
   /**
    * The process behind `incarnation` is probably dead: its connections broke and reconnecting is refused, or a handshake
    * showed another incarnation. Never called while any connection still brings frames of that incarnation; hinting the
-   * same incarnation again backs off up to the session timeout (docs/internals/controller.md).
+   * same incarnation again backs off up to the session timeout, so a firewall that rejects connections cannot cause flapping.
    */
   onSuspect(node: NodeId, incarnation: Incarnation): void;
   /** True while the peer is known to be alive but blocked, so that its silence does not end the connection. */

@@ -181,7 +181,7 @@ export class Scene {
   }
 }
 
-/** Every invariant of an image that docs/internals/controller.md names (invariant P8); null when all hold. */
+/** Checks the invariants of an image (invariant P8); null when all hold. */
 export function brokenInvariant(
   image: MetadataImage,
   minOf: (topic: Topic, partition: Partition) => number,
