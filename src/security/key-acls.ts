@@ -1,7 +1,8 @@
 /**
  * The ACLs on the routing keys of one exchange. The topics of JMS and STOMP are such keys.
  *
- * A subscription with wildcards needs read on every key that it could match. Reading or writing the whole exchange is the pattern `#`.
+ * A subscription with wildcards needs read on every key that it could match. Reading or writing the whole exchange is the pattern `#`,
+ * so code that names no key cannot pass a deny on one. Subscriptions are checked when they bind and when ACLs change, not per message.
  */
 import { isWildcardWord, keyResource, parseExchangeResource } from '../cluster/metadata/index.ts';
 import type { Acl } from '../cluster/metadata/index.ts';

@@ -1,4 +1,7 @@
-/** The transactional ids under which a node commits queue transactions. Each names one run of the node's process. */
+/**
+ * The transactional ids under which a node commits queue transactions: `__queue_commit:NODE:INCARNATION:SLOT`. Each names one run of
+ * the node's process, and serves one transaction at a time. Clients can list these ids but cannot use them.
+ */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 

@@ -1,6 +1,6 @@
 /**
  * A control batch that repeats the last batches of one idempotent producer, so that a replica still recognizes their retries
- * once the log start has passed them. Needs feature level 4; docs/internals/queues.md has the layout.
+ * once the log start has passed them. Needs feature level 4.
  *
  * The producer is named in the batch header, where an import replaces it as in any other batch.
  */
@@ -14,6 +14,7 @@ import type { ProducerBatch, ProducerWindow } from './producer.ts';
 
 /** Version 0 and type 1001. */
 const KEY = Buffer.from([0, 0, 0x03, 0xe9]);
+/** For each batch: the first and last sequence as int32, then the base offset, end offset and timestamp as float64. */
 const ROW_BYTES = 32;
 /** An upper bound for a control batch with five rows. */
 const WINDOW_BYTES_MAX = 256;

@@ -6,6 +6,9 @@ import type { ForwardMark } from './forward-marks.ts';
 /**
  * The id that a producer of another cluster has in imported batches. An id that was imported before stays as it is.
  * Both ends of the range are left out: the queue engine uses the lowest id, and forwarding the highest.
+ *
+ * Mirroring a promoted mirror can give its own producer the id of one that it had imported. That is harmless, because all imported
+ * transactions end before the first local one begins.
  */
 export function importedProducerId(sourceId: number): number {
   const id = sourceId > IMPORTED_PRODUCER_MIN ? sourceId : IMPORTED_PRODUCER_MIN + 1 + sourceId;

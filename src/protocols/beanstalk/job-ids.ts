@@ -2,6 +2,8 @@
  * Job ids. `peek`, `delete` and others name no tube, so an id holds the number of its queue as well as the message's offset.
  * Every node derives the same id without coordination. Ids stay below 2^53: half of a queue's ids belong to its first partition, and
  * the other partitions share the rest.
+ *
+ * An id is `(base + offset) × 16384 + queue number + 1`. After the first partition, `2^38 + offset × 64 + partition − 1` replaces `offset`.
  */
 import { idBase, QUEUE_NUMBERS, queueMode, queueNumber, TopicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';

@@ -27,6 +27,7 @@ interface Backlog {
 const PREFIX = 'backlog/';
 /** Higher marks are positions of messages that are not parked. */
 const ID_END = 2 ** 32;
+/** Thousands of different sets of stalled lanes exhaust it. Messages then wait unparked, up to the limit in fan-outs.ts. */
 const NOTE_BYTES_MAX = 1 << 20;
 
 export const NO_ROUTE: Owed = { lanes: [], copied: false, refused: false };

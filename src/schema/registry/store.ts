@@ -60,6 +60,7 @@ export class SchemaStore {
         await this.#until(({ schemas }) => schemas.revision >= outcome.answer.revision);
         return outcome.answer;
       }
+      // A deletion is not repeated, because the second attempt would report that nothing was found.
       if (outcome.kind !== 'unknown' || operation.kind === 'delete' || attempt === ATTEMPTS_MAX)
         throw failure('unavailable', noAnswer(outcome).message);
     }

@@ -51,7 +51,10 @@ export interface SchemaContent {
   readonly metadata: string;
   /** The rules that clients run, as JSON. */
   readonly ruleSet?: string;
-  /** A hash of the fields above. Two schemas are the same if it is equal. */
+  /**
+   * A hash of the fields above. Two schemas are the same if it is equal. It is stored, so if a release changes the
+   * canonical text, registering an old schema again adds a version.
+   */
   readonly fingerprint: string;
   /** The same hash with the normalized text. */
   readonly normalizedFingerprint: string;

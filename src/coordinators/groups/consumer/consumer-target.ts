@@ -100,7 +100,10 @@ export function advanceGroup(step: ConsumerStep, changed: boolean): void {
   if (group.epoch > group.targetEpoch && group.members.size > 0) assign(step);
 }
 
-/** Makes the target assignment of the group epoch; members whose target stays are not written. */
+/**
+ * Makes the target assignment of the group epoch; members whose target stays are not written. It runs in the heartbeat
+ * that causes the change, so a single change is not delayed. Kafka 4.3 batches changes for up to a second.
+ */
 function assign(step: ConsumerStep): void {
   const { group, context } = step;
   const partitions = new Map<string, number>();

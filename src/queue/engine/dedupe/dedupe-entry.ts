@@ -1,4 +1,4 @@
-/** What deduplication logs, in control entries of the kind `dedupe`. docs/internals/deduplication.md lists the layout. */
+/** What deduplication logs, in control entries of the kind `dedupe`. Each is its position in `TYPES`, then its fields. */
 import { present } from '../../../../raft/index.ts';
 import type { Decoder, Encoder } from '../index-store/index.ts';
 import type { IdRows } from './id-rows.ts';

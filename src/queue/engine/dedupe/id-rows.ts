@@ -10,7 +10,10 @@ import { Encoder } from '../index-store/index.ts';
 
 export type IdRows = Uint8Array;
 
-/** 30 bits each. The last bit of `hashC` is set for a debounced message. */
+/**
+ * 30 bits each. The last bit of `hashC` is set for a debounced message, which leaves 89 bits of hash. With 10 million ids, a new one
+ * is mistaken for a duplicate with a probability of 2e-20.
+ */
 export interface HashedId {
   hashA: number;
   hashB: number;

@@ -321,7 +321,10 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#transitions.forceOffsets(offsets, from, to, cause);
   }
 
-  /** Makes up to `count` messages of a delayed or buried run ready, and returns their number. */
+  /**
+   * Makes up to `count` messages of a delayed or buried run ready, and returns their number. They keep their attempts, so one at its
+   * delivery limit gets one more delivery.
+   */
   kick(run: Run, count: number): number {
     if (count <= 0) return 0;
     const last = Math.min(run.last, run.first + count - 1);

@@ -139,7 +139,10 @@ export class SubscriptionState {
   readonly #bytes: number[];
   #urgent: number;
   #lastAppendedAt = 0;
-  /** The first offset after the last step back of the append times. Steps before the loaded checkpoint are not known. */
+  /**
+   * The first offset after the last step back of the append times. Steps before the loaded checkpoint are not known. After a shortened
+   * TTL, an expired run can then stay longer by the size of the step, but it is not delivered.
+   */
   #steppedBackAt = 0;
   /** Consecutive acquisitions mostly have one holder. */
   #recent: { readonly holder: string; readonly owner: number } | null = null;

@@ -3,7 +3,7 @@ import type { ErrorDetails } from '../../../message/index.ts';
 
 /** States of an unfinished message. A finished message has no state: it is forgotten. Positions are stored on disk. */
 export const MESSAGE_STATES = ['ready', 'delayed', 'acquired', 'buried', 'forwarding', 'uncommitted'] as const;
-/** `forwarding` is irrevocable. `uncommitted`: part of an open Kafka transaction, or waiting for the verdict on its id. */
+/** Only the forwarder or a purge ends `forwarding`. `uncommitted`: part of an open transaction, or waiting for the verdict on its id. */
 export type MessageState = (typeof MESSAGE_STATES)[number];
 
 /** Why a message changed its state. Positions are stored on disk. */

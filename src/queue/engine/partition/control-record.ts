@@ -1,6 +1,9 @@
 /**
  * The queue engine's control records. One record is a sequence of entries, and is applied atomically.
- * docs/internals/queues.md lists the layout.
+ * See docs/internals/queues.md.
+ *
+ * An entry is its position in `KINDS`, its subscription's id, and the fields that `writeEntry` writes. Numbers are zigzag varints.
+ * Text, bytes and lists start with their length.
  */
 import { assert, present } from '../../../../raft/index.ts';
 import {

@@ -79,7 +79,10 @@ export interface FoundMessage {
   readonly batch: Pick<MessageBatch, 'bytes' | 'header' | 'body'>;
 }
 
-/** The records of an unverified batch come without the headers that only the broker may write. */
+/**
+ * The records of an unverified batch come without the headers that only the broker may write. A batch without that mark
+ * is trusted, so data from earlier releases keeps its routing keys and deaths.
+ */
 export class MessageBatch {
   readonly bytes: Uint8Array;
   readonly header: BatchHeader;

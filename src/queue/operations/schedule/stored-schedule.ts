@@ -1,4 +1,4 @@
-/** A schedule as its note stores it. docs/internals/schedules.md lists the layout. */
+/** A schedule as its note stores it. The order of the fields in `encodeSchedule` is the stored format. */
 import { present } from '../../../../raft/index.ts';
 import { MISSED_POLICIES } from '../../../message/index.ts';
 import type { ScheduleDefinition } from '../../../message/index.ts';

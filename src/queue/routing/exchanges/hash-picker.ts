@@ -1,6 +1,6 @@
 /**
  * Picks the one binding of a hash exchange that a message takes. The choice depends only on the message and the set of bindings,
- * so it is the same on every node and after restarts.
+ * so it is the same on every node and after restarts. Changing a hash function would move keys between queues.
  *
  * `x-consistent-hash` uses weighted rendezvous hashing: a new binding only takes keys, and a removed one only gives up its own.
  * `x-modulus-hash` takes the hash modulo the number of bindings, in the order of their destinations.

@@ -1,4 +1,7 @@
-/** The streams of a node: the readers that it serves as a leader, the consumers of its own clients, and their counts. */
+/**
+ * The streams of a node: the readers that it serves as a leader, the consumers of its own clients, and their counts.
+ * A leader's totals are not passed to its successor.
+ */
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { ServerStream } from '../../../replication/rpc/index.ts';

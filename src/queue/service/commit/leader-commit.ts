@@ -45,7 +45,10 @@ export interface CommitCalls {
 }
 
 const ORIGIN = { internal: false, version: PRODUCE_VERSION, isVerified: true, isQueueCommit: true } as const;
-/** A commit waits this long for consumers to make room, unless the log stands still for `STALL_MS` and no reservation is in its way. */
+/**
+ * A commit waits this long for consumers to make room, unless the log stands still for `STALL_MS` and no reservation is in its way.
+ * Waiting commits have no order, so under a lasting overload any of them may be refused.
+ */
 const ROOM_WAIT_MS = 5000;
 const STALL_MS = 500;
 const ROOM_POLL_MS = 20;
