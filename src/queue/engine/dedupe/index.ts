@@ -1,4 +1,4 @@
-/** Public API of deduplication and debounce. See docs/internals/deduplication.md. */
+/** Public API of deduplication and debounce. See docs/internals/job-features.md. */
 export { readDedupeEvent, writeDedupeEvent } from './dedupe-entry.ts';
 export type { DedupeEntry, DedupeEvent, Duplicates } from './dedupe-entry.ts';
 export { applyToMessages, DedupeState, duplicateChanges } from './dedupe-state.ts';

@@ -1,4 +1,4 @@
-/** Lists, replays and erases the history of a queue or subscription, over all its partitions. See docs/internals/history.md. */
+/** Lists, replays and erases the history of a queue or subscription, over all its partitions. See docs/internals/job-features.md. */
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { HISTORY_CAUSES } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';

@@ -1,4 +1,4 @@
-/** Schedules on a node: checks a caller's request, and relays it to the leader of partition 0. See docs/internals/schedules.md. */
+/** Schedules on a node: checks a caller's request, and relays it to the leader of partition 0. See docs/internals/job-features.md. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import {
