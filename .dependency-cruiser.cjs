@@ -1,8 +1,8 @@
 /**
- * The arrows between rooms and folders; `test/arrows.test.ts` cruises the tree with these rules, and a tree of
+ * The arrows between rooms and folders; `test/tools/arrows.slow.test.ts` cruises the tree with these rules, and a tree of
  * planted violations to see that each rule still finds what it is for.
  *
- *   raft → nothing      storage → raft      src → storage, raft      chaos, test, bench, fuzz, interop → anything
+ *   raft → nothing      storage → raft      src → storage, raft      chaos, test → anything
  *
  * Outsiders import a folder's `index.ts`. No circles, not of types either.
  */
@@ -92,14 +92,13 @@ const forbidden = [
     name: 'storage-imports-only-raft',
     comment: 'storage/ knows logs, not what runs on them.',
     from: { path: '^storage/' },
-    to: { path: '^(src|chaos|test|bench|fuzz|scripts)/' },
+    to: { path: '^(src|chaos|test|scripts)/' },
   },
   {
     name: 'product-imports-no-proof',
-    comment:
-      'nothing that ships imports chaos/, test/, bench/, fuzz/ or interop/; flotilla/testing is built from chaos/testing.ts.',
+    comment: 'nothing that ships imports chaos/ or test/; flotilla/testing is built from chaos/testing.ts.',
     from: { path: rooms },
-    to: { path: '^(chaos|test|bench|fuzz|interop|scripts)/' },
+    to: { path: '^(chaos|test|scripts)/' },
   },
   {
     name: 'through-the-face-of-raft',
@@ -157,20 +156,20 @@ const forbidden = [
   {
     name: 'nobody-imports-the-cli',
     comment: 'the CLI is an edge.',
-    from: { pathNot: '^(src/cli/|test/|bench/)' },
+    from: { pathNot: '^(src/cli/|test/)' },
     to: { path: '^src/cli/', pathNot: '^src/cli/log-dump/' },
   },
   {
     name: 'no-circles',
     comment: 'files that need each other are one concept, or a third is missing.',
-    from: { path: '^(raft|storage|src|chaos|bench|fuzz)/' },
+    from: { path: '^(raft|storage|src|chaos|test/bench|test/fuzz)/' },
     to: { circular: true },
   },
   {
     name: 'imports-resolve',
     comment: 'the imported file or package does not exist.',
     from: {},
-    // `npm run drivers:install` installs this one in interop/drivers.
+    // `npm run drivers:install` installs this one in test/interop/drivers.
     to: { couldNotResolve: true, pathNot: '^@platformatic/kafka$' },
   },
   {

@@ -71,7 +71,7 @@ async function compile() {
   const [code, signal] = await once(spawn(process.execPath, args, { cwd: root, stdio: 'inherit' }), 'exit');
   if (code !== 0) throw new Error(`tsc ${project.join(' ')} failed (${signal ?? code})`);
   // These are only checked.
-  for (const folder of ['bench', 'fuzz', 'interop', 'test']) remove(`dist/lib/${folder}`);
+  remove('dist/lib/test');
   // tsc reads generated code and the example through their .d.ts, and copies neither.
   const generated = filesBelow('src').filter((file) => file.includes('/generated/'));
   for (const file of [...generated, ...examples]) {

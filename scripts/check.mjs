@@ -27,49 +27,52 @@ const options = { fast: flag, all: flag, rebuild: flag, tier: { type: 'string', 
 const { fast, all, rebuild, tier } = parseArgs({ options }).values;
 const bin = (path) => join(root, 'node_modules', path);
 
-/** A step that passes or fails as a whole. */
-const tool = (name, script, ...args) => ({ name, repeat: `npm run ${name}`, script, args });
-/** A step that runs vitest projects and counts their tests. */
-const tests = (...projects) => ({ name: projects.join(' '), projects, script: bin('vitest/vitest.mjs') });
+/** A step that passes or fails as a whole. `repeat` is the command that runs it alone. */
+const tool = (name, repeat, script, ...args) => ({ name, repeat, script, args });
+/** A step that runs an npm script. */
+const npm = (name, ...args) => ({ ...tool(name, `npm run ${args.join(' ')}`, 'run', ...args), program: 'npm' });
+/** A step that runs a vitest project, or the part of it that `filter` selects, and counts its tests. */
+const tests = (project, ...filter) => ({
+  name: [project, ...filter].join(' '),
+  repeat: ['npx vitest run --project', project, ...filter].join(' '),
+  script: bin('vitest/vitest.mjs'),
+  args: ['--project', project, ...filter],
+  project,
+});
 
 /** A step that yields the CPU to the other lanes. A lower priority would starve it on a busy machine. */
 const background = (step) => ({ ...step, nice: 4 });
 /** A step that uses the npm registry. */
 const online = (step) => ({ ...step, isOnline: true });
 
-const build = tool('build', 'scripts/build.mjs', ...(rebuild ? [] : ['--if-stale']));
-const buildAndTypes = {
-  ...build,
-  name: 'build and types',
-  repeat: 'npm run build -- --types',
-  args: [...build.args, '--types'],
-};
+const ifStale = rebuild ? [] : ['--if-stale'];
+const build = tool('build', 'npm run build', 'scripts/build.mjs', ...ifStale);
 const fastStages = [
   [
-    [buildAndTypes],
+    [tool('build and types', 'npm run build -- --types', 'scripts/build.mjs', ...ifStale, '--types')],
     [
-      tool('format:check', bin('oxfmt/bin/oxfmt'), '--check'),
-      tool('types:console', bin('typescript/bin/tsc'), '-p', 'src/console', '--checkers', '1'),
-      tool('proto:check', 'scripts/proto.mjs', '--check'),
+      tool('format', 'npx oxfmt --check', bin('oxfmt/bin/oxfmt'), '--check'),
+      tool('console types', 'npm run types', bin('typescript/bin/tsc'), '-p', 'src/console', '--checkers', '1'),
+      tool('generated code', 'npm run proto -- --check', 'scripts/proto.mjs', '--check'),
     ],
   ],
   [
     [tests('unit')],
-    [...(fast ? [] : [tests('e2e')]), tests('sample')],
-    [tool('lint', 'scripts/lint.mjs', '-f', 'unix'), tests('tools', 'scripts', 'properties')],
+    [...(fast ? [] : [tests('e2e')]), tests('tools')],
+    [tool('lint', 'npm run lint', 'scripts/lint.mjs', '-f', 'unix'), tests('properties')],
   ],
 ];
 const slowStage = [
   [
-    online({ ...tool('drivers:install', 'run', 'drivers:install'), program: 'npm' }),
-    tests('arrows'),
-    tests('drills'),
-    online(tests('package')),
+    online(npm('drivers:install', 'drivers:install')),
+    tests('drills', 'test/e2e/'),
+    online(tests('drills', 'test/package/')),
     // After the real processes, whose timeouts suffer when two simulations share the cores with them.
-    tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--from', '1', '--jobs', '1'),
-    online({ ...tool('compare', 'run', 'compare'), program: 'npm' }),
+    tool('chaos:check', 'npm run chaos:check', 'dist/lib/chaos/main.js', 'check', '--from', '1', '--jobs', '1'),
+    online(npm('compare', 'task', '--', 'compare', '--seed', '5', '--programs', '15')),
   ],
-  [background(tests('simulation', 'campaigns', 'pairs'))],
+  // In halves, because a process keeps the modules of every file that it has run.
+  [background(tests('slow', '--shard=1/2')), background(tests('slow', '--shard=2/2'))],
 ];
 const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };
 if (!Object.hasOwn(tiers, tier)) {
@@ -79,11 +82,13 @@ if (!Object.hasOwn(tiers, tier)) {
 
 /** By project: the property tests that inject faults. Each has its own line in the output, and must have run. */
 const faultProperties = {
-  sample: {
-    file: 'test/simulation/cluster-model.property.test.ts',
-    subject: 'whole clusters under network partitions, crashes and power losses',
-  },
-  properties: { file: 'test/storage/crash.property.test.ts', subject: 'storage under crashes and power losses' },
+  properties: [
+    {
+      file: 'test/cluster/cluster-model.property.test.ts',
+      subject: 'whole clusters under network partitions, crashes and power losses',
+    },
+    { file: 'test/storage/crash.property.test.ts', subject: 'storage under crashes and power losses' },
+  ],
 };
 
 const scratch = mkdtempSync(join(tmpdir(), 'flotilla-check-'));
@@ -98,11 +103,9 @@ const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
 /** Runs a step's process; output is kept and shown only on failure. */
 function run(step) {
-  const summary = join(scratch, `${step.name.replaceAll(' ', '-')}.json`);
+  const summary = join(scratch, `${step.name.replaceAll(/\W/g, '-')}.json`);
   const reporters = ['--reporter=dot', '--reporter=./scripts/test-summary.mjs'];
-  const args = step.projects
-    ? ['run', '--maxWorkers=1', ...reporters, ...step.projects.flatMap((name) => ['--project', name])]
-    : step.args;
+  const args = step.project ? ['run', '--maxWorkers=1', ...reporters, ...step.args] : step.args;
   return new Promise((done) => {
     const child = spawn(step.program ?? process.execPath, [step.script, ...args], {
       cwd: root,
@@ -123,14 +126,13 @@ function say(ok, text) {
 }
 
 function reportFaultProperty(property, report) {
-  if (property === undefined) return true;
   const { passed, failed } = report.files[property.file] ?? emptySum();
   const fine = passed > 0 && failed === 0;
   say(fine, `property test of ${property.subject}\n    ${property.file}: ${passed} passed, ${failed} failed`);
   return fine;
 }
 
-/** Prints a line per project and adds to the totals. Returns whether every project had tests, none of them skipped. */
+/** Prints the step's line and adds to the totals. Returns whether it had tests, and all of them passed. */
 function reportTests(step, { ok, output, summary }) {
   if (!ok) process.stdout.write(output);
   let report;
@@ -146,21 +148,22 @@ function reportTests(step, { ok, output, summary }) {
     };
   }
   failures.push(...report.failures);
-  let good = ok && report.errors === 0;
-  for (const name of step.projects) {
-    const { files, passed, failed, skipped, milliseconds } = report.projects[name] ?? emptySum();
-    const fine = passed > 0 && failed === 0 && skipped === 0;
-    const problem = fine
-      ? ''
-      : passed + failed === 0
-        ? ' (no tests)'
-        : `, ${failed} failed, ${skipped} skipped: npm run ${name}`;
-    say(fine, `${name}: ${passed} passed in ${files} files, ${(milliseconds / 1000).toFixed(1)} s of tests${problem}`);
-    const isComplete = reportFaultProperty(faultProperties[name], report) && fine;
-    totals.passed += passed;
-    totals.failed += isComplete ? 0 : Math.max(1, failed + skipped);
-    good &&= isComplete;
-  }
+  const { files, passed, failed, skipped, milliseconds } = report.projects[step.project] ?? emptySum();
+  const fine = passed > 0 && failed === 0 && skipped === 0;
+  const problem = fine
+    ? ''
+    : passed + failed === 0
+      ? ' (no tests)'
+      : `, ${failed} failed, ${skipped} skipped: ${step.repeat}`;
+  say(
+    fine,
+    `${step.name}: ${passed} passed in ${files} files, ${(milliseconds / 1000).toFixed(1)} s of tests${problem}`,
+  );
+  const properties = (faultProperties[step.project] ?? []).map((property) => reportFaultProperty(property, report));
+  const isComplete = fine && properties.every(Boolean);
+  totals.passed += passed;
+  totals.failed += isComplete ? 0 : Math.max(1, failed + skipped);
+  const good = ok && report.errors === 0 && isComplete;
   if (!good && report.errors > 0) {
     totals.failed += report.errors;
     say(false, `${step.name}: ${report.errors} errors outside of tests`);
@@ -184,7 +187,7 @@ async function runStage(lanes) {
       const since = performance.now();
       console.log(`… ${step.name}`);
       const result = await run(step);
-      good = (step.projects ? reportTests(step, result) : reportTool(step, result, since)) && good;
+      good = (step.project ? reportTests(step, result) : reportTool(step, result, since)) && good;
     }
   };
   await Promise.all(lanes.map(runLane));

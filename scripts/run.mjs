@@ -1,5 +1,5 @@
 /**
- * Runs a TypeScript program of this tree: `node scripts/run.mjs bench/main.ts [arguments]`.
+ * Runs a TypeScript program of this tree: `node scripts/run.mjs test/bench/main.ts [arguments]`.
  *
  * Node 20 does not read TypeScript, so the file and what it imports from the tree are bundled to `dist/run/`
  * first (a tenth of a second); packages stay in node_modules. The program sees its own arguments in

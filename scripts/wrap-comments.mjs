@@ -8,10 +8,10 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '..');
-const rooms = ['raft', 'storage', 'src', 'chaos', 'test', 'bench', 'fuzz', 'interop', 'scripts'];
+const rooms = ['raft', 'storage', 'src', 'chaos', 'test', 'scripts'];
 /** Wrapped to. */
 const WIDTH = 120;
-/** Wrapped when wider; what `test/tidy.test.ts` allows. */
+/** Wrapped when wider; what `test/tools/tidy.test.ts` allows. */
 const WIDTH_MAX = 140;
 
 function sources() {

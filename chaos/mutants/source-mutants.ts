@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { CopyError } from './mutant-copy.ts';
 import { SEED_MAX_MS } from './seed-hunt.ts';
 import type { Caught } from './seed-hunt.ts';
@@ -69,7 +69,7 @@ const REASON_MAX = 400;
 export const SOURCE_SUITES = {
   raft: { list: 'test/raft/mutants.json', args: () => vitest('test/raft') },
   storage: { list: 'test/storage/mutants.json', args: ({ caughtBy = 'test/storage' }) => vitest(caughtBy) },
-  model: { list: 'test/simulation/mutants.json', args: () => vitest('test/simulation/cluster-model') },
+  model: { list: 'test/cluster/mutants.json', args: () => vitest('test/cluster/cluster-model') },
   explore: {
     list: 'chaos/explore/mutants.json',
     args: (entry) => [...EXPLORE, ...(entry.arguments?.split(' ') ?? [])],
@@ -98,7 +98,8 @@ export async function detect(
 ): Promise<Caught> {
   const folder = mkdtempSync(join(tmpdir(), 'flotilla-mutant-'));
   try {
-    for (const name of SOURCES) cpSync(join(root, name), join(folder, name), { recursive: true });
+    const filter = (path: string): boolean => basename(path) !== 'node_modules';
+    for (const name of SOURCES) cpSync(join(root, name), join(folder, name), { recursive: true, filter });
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction');
     if (edit !== null) {
       const parts = readFileSync(join(folder, edit.file), 'utf8').split(edit.search);

@@ -2,7 +2,7 @@
  * Memory for bytes that may be kept for long.
  *
  * A view pins the whole buffer that it came in. `Buffer.from` is no way out: its copy pins a slab of Node's pool, which has 64 KiB since
- * Node 24.18. test/simulation/kept-buffers.test.ts finds the places that keep such copies.
+ * Node 24.18. test/node/kept-buffers.slow.test.ts finds the places that keep such copies.
  */
 
 /** Small copies share chunks of this size, because an allocation for each is slow. */

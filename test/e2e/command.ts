@@ -10,7 +10,7 @@ function findRoot(folder: string): string {
 }
 
 const root = findRoot(import.meta.dirname);
-/** What `npm run e2e` has built. */
+/** What `npm run build` has built. */
 const command = join(root, 'dist/bin/flotilla.js');
 
 export interface CommandResult {

@@ -4,7 +4,7 @@ import { consume } from '../../src/cli/commands/consume.ts';
 import { produce } from '../../src/cli/commands/produce.ts';
 import { loadFormats, RecordDecoder, recordEncoder } from '../../src/schema/records/index.ts';
 import { cannedContext } from '../cli/canned-context.ts';
-import { serveApi } from '../simulation/http-api-rig.ts';
+import { serveApi } from '../rigs/http-api-rig.ts';
 import { valueOf } from './formats/parsed.ts';
 import { record, referring, startRegistry } from './registry/rig.ts';
 

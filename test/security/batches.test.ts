@@ -1,6 +1,6 @@
 /** Decompression bombs and forged batches, sent to a whole node. Each has a correct CRC unless that is its fault. */
 import { expect, it } from 'vitest';
-import { mendBatch } from '../../fuzz/batch-maker.ts';
+import { mendBatch } from '../fuzz/batch-maker.ts';
 import { errorCode } from '../../src/kafka-wire/index.ts';
 import { compressStream, preloadZstd } from '../../storage/compression/index.ts';
 import { batch, startNode } from './raw-clients.ts';

@@ -1,7 +1,7 @@
 /** Sends each queue operation through Kafka's port and through the HTTP API, to a queue on which it has an effect. */
 import { vi } from 'vitest';
 import { errorName, ZERO_UUID } from '../../src/kafka-wire/index.ts';
-import { serveApi } from '../simulation/http-api-rig.ts';
+import { serveApi } from '../rigs/http-api-rig.ts';
 import { acl, passwordOf, SaslCluster } from './sasl-cluster.ts';
 
 const DELAYED = { partition: 0, offset: 0 };

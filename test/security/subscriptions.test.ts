@@ -1,7 +1,7 @@
 /** Nobody can make the broker move the messages of a subscription unless they may read them and write them. */
 import { beforeAll, expect, it } from 'vitest';
 import { errorCode } from '../../src/kafka-wire/index.ts';
-import { serveApi } from '../simulation/http-api-rig.ts';
+import { serveApi } from '../rigs/http-api-rig.ts';
 import { acl, errorsIn, passwordOf, SaslCluster } from './sasl-cluster.ts';
 
 const ALICE = { principal: 'User:alice', host: '127.0.0.1' };

@@ -1,9 +1,9 @@
 /** What `npm run task -- interop` makes of what drivers print; the clients themselves are not run here. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { Behaviour, Outcome } from '../../interop/behaviour.ts';
-import { compare, table } from '../../interop/comparison.ts';
-import { readLogin } from '../../interop/login.ts';
-import { readOutcomes, runDriver } from '../../interop/run-driver.ts';
+import type { Behaviour, Outcome } from '../interop/behaviour.ts';
+import { compare, table } from '../interop/comparison.ts';
+import { readLogin } from '../interop/login.ts';
+import { readOutcomes, runDriver } from '../interop/run-driver.ts';
 
 const outcomes = (pairs: Partial<Record<Behaviour, Outcome>>): ReadonlyMap<Behaviour, Outcome> =>
   new Map(Object.entries(pairs) as [Behaviour, Outcome][]);

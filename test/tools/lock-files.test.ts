@@ -11,6 +11,6 @@ it('every locked package accepts the oldest supported Node', () => {
   expect(Object.entries(packages).filter(([, { engines }]) => !satisfies(oldest, engines?.node ?? '*'))).toEqual([]);
 });
 
-it.each(['package-lock.json', 'interop/drivers/package-lock.json'])('%s names no registry', (path) => {
+it.each(['package-lock.json', 'test/interop/drivers/package-lock.json'])('%s names no registry', (path) => {
   expect(read(path).match(/"resolved":.*/g)).toBeNull();
 });

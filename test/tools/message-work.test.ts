@@ -5,7 +5,7 @@
 import { Session } from 'node:inspector/promises';
 import { expect, test } from 'vitest';
 import { expectWithinBaseline } from '../baselines.ts';
-import { startRig } from '../simulation/steps/rig.ts';
+import { startRig } from '../node/steps/rig.ts';
 
 const [QUEUES, SENDERS, EACH] = [30, 6, 100];
 const BUDGETS = { headers: 11, turns: 3, clockReads: 55 };

@@ -1,6 +1,6 @@
 /** The statistics of `bench --against`. */
 import { expect, it } from 'vitest';
-import { pairedRatio } from '../../bench/against/paired-ratio.ts';
+import { pairedRatio } from '../bench/against/paired-ratio.ts';
 
 it('cancels drift that affects both builds', () => {
   const { low, high } = pairedRatio([1, 5, 2, 9].map((drift) => [0.7 * drift, drift]));

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { V8_FLAGS } from '../../../chaos/sim/v8-flags.ts';
-import { instrument } from '../../simulation/matrix/instrument.ts';
+import { instrument } from '../../queue/matrix/instrument.ts';
 import { programOf } from '../compatibility/builds.ts';
 import type { Observation } from './judge.ts';
 import type { Run } from './programs.ts';

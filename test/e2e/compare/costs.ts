@@ -1,7 +1,7 @@
 /** Counts what a program costs: the bytes on the wire, and the visits in the build's client. Neighbours do not count. */
 import { Neighbours } from '../../../chaos/busy/index.ts';
 import type { SimCluster } from '../../../chaos/cluster/index.ts';
-import { counters } from '../../simulation/matrix/visits.ts';
+import { counters } from '../../queue/matrix/visits.ts';
 import type { Measures } from './judge.ts';
 
 /** Returns the function that reads the totals since this call. */

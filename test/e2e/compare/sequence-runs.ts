@@ -2,12 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'amqplib';
 import { manualCluster } from '../../../chaos/live/manual-cluster.ts';
-import * as amqp from '../../../interop/amqp/generated/run.ts';
-import { sequences as amqpSequences } from '../../../interop/amqp/generated/steps.ts';
-import type { Step as AmqpStep } from '../../../interop/amqp/generated/steps.ts';
-import * as beanstalk from '../../../interop/beanstalk/sequence.ts';
-import { needsOneNode, sequences as beanstalkSequences } from '../../../interop/beanstalk/sequences.ts';
-import { serverOf } from '../../../interop/beanstalk/simulated-clients.ts';
+import * as amqp from '../../interop/amqp/generated/run.ts';
+import { sequences as amqpSequences } from '../../interop/amqp/generated/steps.ts';
+import type { Step as AmqpStep } from '../../interop/amqp/generated/steps.ts';
+import * as beanstalk from '../../interop/beanstalk/sequence.ts';
+import { needsOneNode, sequences as beanstalkSequences } from '../../interop/beanstalk/sequences.ts';
+import { serverOf } from '../../interop/beanstalk/simulated-clients.ts';
 import { anyProgram, Side } from '../../pairs/commit-program.ts';
 import type { Program as Commits } from '../../pairs/commit-program.ts';
 import type { Observation } from './judge.ts';

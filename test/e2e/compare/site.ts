@@ -7,7 +7,7 @@ import type { serveHttp } from '../../../chaos/wire/http-server.ts';
 import type { AdminClient, Client, KafkaClient, openClient } from '../../../src/client/index.ts';
 import type { nodeConfig, readSettings } from '../../../src/config/index.ts';
 import type { Ports } from '../../../src/platform/ports/index.ts';
-import { counters } from '../../simulation/matrix/visits.ts';
+import { counters } from '../../queue/matrix/visits.ts';
 import { PLAIN } from './conditions.ts';
 import type { Conditions } from './conditions.ts';
 import { countCosts } from './costs.ts';

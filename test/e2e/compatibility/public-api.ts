@@ -111,7 +111,7 @@ function metricFacts(text: string): string[] {
   const labels = [...text.matchAll(/^(\w+)\{(.+)\}/gm)].flatMap(([, name, pairs]) =>
     [...pairs.matchAll(/(\w+)="/g)].map(([, label]) => `metric ${name} label ${label}`),
   );
-  // These exist only while a client is busy. test/simulation/node-load.test.ts checks them.
+  // These exist only while a client is busy. test/protocols/http/node-load.slow.test.ts checks them.
   return [...types, ...labels].filter((fact) => !/^metric flotilla_client_(loop|wait)_ratio /.test(fact));
 }
 

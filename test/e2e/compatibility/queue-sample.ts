@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import amqp from 'amqplib';
 import { Client as Beanstalk } from 'node-beanstalk';
 import { connect } from '../../../src/client/connect.ts';
-import { ACCEPT, RELEASE } from '../../simulation/share-member.ts';
+import { ACCEPT, RELEASE } from '../../rigs/share-member.ts';
 import { until } from '../deadline.ts';
 import { readAll } from '../stock-client.ts';
 import { connectStomp } from '../stomp-client.ts';

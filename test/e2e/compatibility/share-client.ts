@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAddress } from '../../../src/client/address.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { NodeClock, NodeNetwork, nodeRandom } from '../../../src/platform/runtime/index.ts';
-import { ShareMember } from '../../simulation/share-member.ts';
+import { ShareMember } from '../../rigs/share-member.ts';
 
 export async function withShareMember({ brokers }, topic, groupId, body) {
   const ports = { clock: new NodeClock(), network: new NodeNetwork(() => undefined), random: nodeRandom() };

@@ -1,0 +1,30 @@
+/** Flotilla's side of the comparison: three nodes with `flush=always`, one partition with three replicas, and the default prefetch. */
+import { connect } from '../../../src/client/connect.ts';
+import { startBenchCluster } from '../bench-cluster.ts';
+import type { Email, JobSystem } from './job-system.ts';
+
+export async function startFlotilla(): Promise<JobSystem> {
+  const bench = await startBenchCluster('always');
+  const client = await connect(bench.cluster.bootstrap);
+  return {
+    name: 'Flotilla',
+    async queue(name, keepsResults) {
+      const queue = await client.queue(name, { replicationFactor: 3, ...(keepsResults && { keepResults: '1h' }) });
+      return {
+        send: (email) => queue.send(email),
+        sendBulk: async (emails) =>
+          (await queue.sendBulk(emails.map((value) => ({ value })))).map(({ id }) => id ?? ''),
+        work(handler, concurrency) {
+          const worker = queue.work((job) => handler(job.json<Email>()), { concurrency });
+          return () => worker.stop();
+        },
+        result: (id) => queue.result(id),
+        unfinished: async () => Object.values(await queue.counts()).reduce((sum: number, count: number) => sum + count),
+      };
+    },
+    async close() {
+      await client.close();
+      await bench.close();
+    },
+  };
+}

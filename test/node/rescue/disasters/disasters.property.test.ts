@@ -1,0 +1,82 @@
+/**
+ * Generated disasters: each node ends current, stale, damaged or gone, and the operator does only what `cluster rescue` prints.
+ * `DISASTER_RUNS` tries more seeds, and `DISASTER_SHRINK=1` simplifies a failure. A rescue breaks the Raft invariants on purpose, so
+ * these clusters run without the chaos checkers.
+ */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { describeCluster } from '../../../../chaos/checkers/index.ts';
+import { seedRange } from '../../../seed.ts';
+import { disasters } from './disaster.ts';
+import type { Disaster } from './disaster.ts';
+import { strike, valuesOn } from './disks.ts';
+import { History } from './history.ts';
+import { rescue, startNodes, survivorsOf } from './operator.ts';
+import type { Plant } from './operator.ts';
+import { checkPromises } from './promises.ts';
+
+async function survive(disaster: Disaster, plant: Plant = (report) => report): Promise<void> {
+  const history = new History(disaster);
+  const { cluster } = history;
+  let plan = null;
+  try {
+    await history.play();
+    for (const node of history.members) strike(cluster.machine(node), disaster.fates[node - 1]);
+    const intact = valuesOn(survivorsOf(history).map((node) => cluster.machine(node)));
+    plan = await rescue(history, plant);
+    await startNodes(history, plan);
+    await checkPromises({ history, plan, intact });
+  } catch (error) {
+    const details = [cluster.world.describeFailure(error), describeCluster(cluster), JSON.stringify(plan)];
+    throw new Error(details.join('\n'), { cause: error });
+  }
+}
+
+/** The only survivor's metadata has lost the registration of a partition's leader. */
+const ONCE_FAILED = [3260];
+
+it.each([...seedRange(Number(process.env['DISASTER_RUNS'] ?? 2)), ...ONCE_FAILED])(
+  'a cluster is rescued from the disaster of TEST_SEED=%i',
+  (seed) =>
+    fc.assert(
+      fc.asyncProperty(disasters, (disaster) => survive(disaster)),
+      {
+        seed,
+        numRuns: 1,
+        unbiased: true,
+        endOnFailure: process.env['DISASTER_SHRINK'] !== '1',
+      },
+    ),
+);
+
+it('notices a plan that picks stale metadata', async () => {
+  const fate = {
+    staleFrom: null,
+    stop: 'kill',
+    disk: 'intact',
+    damage: 'store',
+    flippedName: 'kept0',
+    recordDamage: [],
+    startsAfterMs: 0,
+  };
+  const topic = { isQueue: false, replication: 'isr', replicas: 3, createdIn: 0, deletedIn: 2, isRecreated: false };
+  const disaster = {
+    ...{ seed: 1, observers: 0, hasAutopilot: false, leavesTransactionOpen: false, crashAfterMs: null },
+    ...{ interruptedAfterMs: null, usesNewIds: false, usesReports: true, isOlderRelease: false },
+    fates: [
+      { ...fate, staleFrom: 1 },
+      { ...fate, disk: 'damaged' },
+      { ...fate, disk: 'gone' },
+    ],
+    topics: [topic],
+  };
+  const understate = (each) => ({
+    ...each,
+    metadata: { ...each.metadata, history: { ...each.metadata.history, end: 1, term: 0 } },
+  });
+  const plant = (report) => ({
+    ...report,
+    directories: report.directories.map((each) => (each.node === 2 ? understate(each) : each)),
+  });
+  await expect(survive(disaster, plant)).rejects.toThrow('although a survivor knew of its deletion');
+});
