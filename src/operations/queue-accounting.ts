@@ -67,6 +67,7 @@ export function queueAccounting(totals: QueueTotals): QueueAccounting {
   );
   const confirmed = sum(events, ['published']) - sum(finished, ['aborted']) - uncommitted;
   const acknowledged = sum(finished, ['acked']) + moved;
+  // A loss has no counter: it is what the others leave unexplained. A message whose acknowledgement was lost counts as confirmed again.
   const lost = confirmed - acknowledged - deadLettered - sum(droppedByCause) - sum(pending);
   if (lost > 0) droppedByCause['lost'] = lost;
   return {
