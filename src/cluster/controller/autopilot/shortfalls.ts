@@ -40,7 +40,13 @@ export function shortfalls(
     degrades: isStrict && each.kind !== 'pinned-racks' && each.degrades !== false,
   }));
   // A shared configuration may name a factor for topics that this cluster never creates.
-  return [...degrading, ...unmetDefaults(image, factors).map((each) => ({ ...each, degrades: false }))];
+  const defaults = unmetDefaults(image, factors, 0).map(({ key, reason }): Shortfall => ({
+    kind: 'defaults',
+    message: `${reason}, so topics that use it cannot be created`,
+    fix: `add a node, or lower ${key}`,
+    degrades: false,
+  }));
+  return [...degrading, ...defaults];
 }
 
 function fixOf(image: MetadataImage, byHand: string): string {
@@ -107,13 +113,18 @@ function about(kind: Found['kind'], topics: readonly string[], what: string, fix
   return [{ kind, message: `${subject} ${what} (${names.slice(0, NAMES_SHOWN).join(', ')}${more})`, fix }];
 }
 
-function unmetDefaults(image: MetadataImage, factors: Readonly<Record<string, number | null>>): readonly Found[] {
-  const machines = countMachines(image, [...image.brokers.keys(), ...image.assignedVoters]);
-  return Object.entries(factors).flatMap(([key, factor]): readonly Found[] => {
-    if (factor === null || factor <= machines || machines === 0) return [];
-    const message = `${key}=${factor} needs more machines than the cluster's ${machines}, so topics that use it cannot be created`;
-    return [{ kind: 'defaults', message, fix: `add a node, or lower ${key}` }];
-  });
+/** The factors that the cluster cannot meet with `removed` machines fewer: the name of each one's setting, and the reason. */
+function unmetDefaults(
+  image: MetadataImage,
+  factors: Readonly<Record<string, number | null>>,
+  removed: number,
+): readonly { readonly key: string; readonly reason: string }[] {
+  const machines = countMachines(image, [...image.brokers.keys(), ...image.assignedVoters]) - removed;
+  return Object.entries(factors).flatMap(([key, factor]) =>
+    factor === null || factor <= machines || machines === 0
+      ? []
+      : { key, reason: `${key}=${factor} needs more machines than the cluster's ${machines}` },
+  );
 }
 
 /** Warnings for the removal of `node` with its machine: the factors that the other machines cannot meet. */
@@ -122,11 +133,8 @@ export function defaultsUnmetWithout(
   node: NodeId,
   factors: Readonly<Record<string, number | null>>,
 ): readonly string[] {
-  const machines = countMachines(image, [...image.brokers.keys(), ...image.assignedVoters]) - 1;
-  return Object.entries(factors).flatMap(([key, factor]) =>
-    factor === null || factor <= machines || machines === 0
-      ? []
-      : `without node ${node}, ${key}=${factor} needs more machines than the cluster's ${machines}, ` +
-        `so topics and queues that use it cannot be created; lower ${key} first`,
+  return unmetDefaults(image, factors, 1).map(
+    ({ key, reason }) =>
+      `without node ${node}, ${reason}, so topics and queues that use it cannot be created; lower ${key} first`,
   );
 }
