@@ -15,36 +15,29 @@ export { BrokerLifecycle } from './membership/broker-lifecycle.ts';
 export type { LifecycleState } from './membership/broker-lifecycle.ts';
 export type { RemoteCommand } from './commands/controller-codec.ts';
 export { kafkaErrorOf } from './commands/refusal.ts';
-export type { Refusal } from './commands/refusal.ts';
+export type { Refusal, ItemResult } from './commands/refusal.ts';
+export type { AllocateProducerIds } from './membership/decide-producer-ids.ts';
+export type { AlterConfigs, ConfigChange, ConfigResource } from './topics/decide-config.ts';
+export type { AnswerOf, Answers, Command, Outcome, SecurityCommand } from './commands/command.ts';
+export type { BrokerLife, FoundReplica, LogReport, IsrProposal } from './commands/broker-reports.ts';
 export type {
-  AllocateProducerIds,
-  AlterConfigs,
-  AnswerOf,
-  Answers,
-  BrokerLife,
-  Command,
-  ConfigChange,
-  ConfigResource,
   CreatedTopic,
   CreatePartitions,
   CreateTopics,
   DeleteTopics,
-  ElectLeaders,
-  FoundReplica,
-  LogReport,
-  IsrProposal,
-  ItemResult,
   NewTopic,
-  Outcome,
-  RegisterBroker,
-  ReportFailedReplicas,
   TopicRef,
-} from './commands/command.ts';
+} from './topics/decide-topic.ts';
+export type { ElectLeaders } from './elections/decide-partition.ts';
+export type { RegisterBroker } from './membership/broker-command.ts';
+export type { ReportFailedReplicas } from './elections/decide-failed-replica.ts';
 export { noAnswer } from './commands/command-port.ts';
 export type { CommandPort } from './commands/command-port.ts';
 export { tellLeaderless } from './elections/tell-leaderless.ts';
-export type { ChangeVoter, ReportQuorumVoters } from './commands/command.ts';
-export type { AccountChange, PutUser, QuotaChange, SecurityCommand, UserChange } from './security/security-command.ts';
+export type { ChangeVoter, ReportQuorumVoters } from './membership/decide-voters.ts';
+export type { AccountChange, PutUser } from './security/decide-accounts.ts';
+export type { QuotaChange } from './security/decide-quota.ts';
+export type { UserChange } from './security/decide-access.ts';
 export { invalidAccountChange } from './security/decide-accounts.ts';
 export { SCHEMA_NUMBER_MAX, schemaLevelRefusal } from './topics/decide-schemas.ts';
 export type { SchemaAnswer, SchemaOperation } from './topics/decide-schemas.ts';
@@ -61,9 +54,9 @@ export {
 export { DELAY_TOPIC_PREFIX, delayTopicOf, randomId, randomIdPrefix } from './topics/decide-topic.ts';
 export { finishImportRecords, importingTopics } from './topics/decide-import.ts';
 export type { FinishImport, TopicImport } from './topics/decide-import.ts';
-export type { BackupChange } from './backup/backup-command.ts';
+export type { BackupChange } from './backup/decide-backup.ts';
 export { refuseNewMirror } from './topics/decide-mirror.ts';
-export type { MirrorChange } from './topics/mirror-command.ts';
+export type { MirrorChange } from './topics/decide-mirror.ts';
 export { buildingIndexes, IS_BUILDING_INDEX, isQueuePartition } from './elections/building-indexes.ts';
 export { FOLLOWER_BACKLOGS } from './elections/catch-up-holds.ts';
 export { DAMAGED_SCHEDULES, damagedSchedules } from './reassignment/damaged-schedules.ts';

@@ -4,8 +4,10 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { autopilotSet, autopilotState, machineOf, placementOf } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Topic, TopicPlacement } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
+import type { AdminEntry } from '../commands/entry.ts';
 import { refusal } from '../commands/refusal.ts';
 import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
 export type AutopilotChange =
   /** `until` is cluster time, and 0 ends the maintenance. */
@@ -17,6 +19,17 @@ export interface ChangeAutopilot {
   readonly kind: 'change-autopilot';
   readonly change: AutopilotChange;
 }
+
+export const CHANGE_AUTOPILOT: AdminEntry<ChangeAutopilot, ItemResult<number>> = {
+  sender: 'admin',
+  fields: () => ({
+    change: is.union<AutopilotChange>({
+      maintenance: is.object({ node: is.natural, until: is.natural }),
+      unpin: is.object({ topic: is.text, partition: is.nullable(is.natural) }),
+    }),
+  }),
+  decide: decideChangeAutopilot,
+};
 
 export const AUTOPILOT_LEVEL_MESSAGE = 'autopilot needs feature level 6; run `flotilla cluster upgrade` first';
 

@@ -1,17 +1,51 @@
 /** Places, renews and removes the holds of backups. Every change may be repeated. */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { BackupHold, MetadataImage } from '../../metadata/index.ts';
-import type { BackupChange, ChangeBackup } from './backup-command.ts';
-import { done } from '../commands/command.ts';
-import type { Answers } from '../commands/command.ts';
 import { refused } from '../commands/decide-items.ts';
 import type { Decision } from '../commands/decision.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import { done } from '../commands/refusal.ts';
+import type { ItemResult } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
 const HOLDS_MAX = 8;
 const HOLD_MS = { min: 1000, max: 600_000 };
 const ID = /^[\w-]{1,64}$/;
 
-type BackupAnswer = Answers['change-backup'];
+export type BackupChange =
+  | { readonly kind: 'hold'; readonly holdMs: number }
+  | { readonly kind: 'renew' }
+  /** Changes nothing: the answer is a read index. */
+  | { readonly kind: 'read' }
+  | { readonly kind: 'lift'; readonly reason: string }
+  /** Ignored if the hold has been renewed since. */
+  | { readonly kind: 'expire'; readonly renewals: number }
+  | { readonly kind: 'end'; readonly completed: number | null };
+
+export interface ChangeBackup {
+  readonly kind: 'change-backup';
+  readonly id: string;
+  readonly change: BackupChange;
+}
+
+/** An image that reaches `end` has this change and all that were committed before it. */
+type BackupAnswer = ItemResult<{ readonly end: number }>;
+
+export const CHANGE_BACKUP: AdminEntry<ChangeBackup, BackupAnswer> = {
+  sender: 'admin',
+  fields: () => ({
+    id: is.text,
+    change: is.union<BackupChange>({
+      hold: is.object({ holdMs: is.whole }),
+      renew: is.object({}),
+      read: is.object({}),
+      lift: is.object({ reason: is.name }),
+      expire: is.object({ renewals: is.natural }),
+      end: is.object({ completed: is.nullable(is.natural) }),
+    }),
+  }),
+  decide: decideBackup,
+};
 
 export function decideBackup(image: MetadataImage, { id, change }: ChangeBackup): Decision<BackupAnswer> {
   const refusal = refusalOf(image, id, change);

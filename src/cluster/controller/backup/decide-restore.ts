@@ -25,17 +25,19 @@ import type { ArgumentValue, DeclaredQueue, RoutingChange } from '../../metadata
 import { applySchemaChange, missingPart, REGISTRY_BYTES_MAX, schemaKey } from '../../metadata/schemas/index.ts';
 import type { SchemaChange, SchemaState } from '../../metadata/schemas/index.ts';
 import { placementRecords } from '../autopilot/decide-autopilot.ts';
-import { done } from '../commands/command.ts';
-import type { ConfigResource, ItemResult } from '../commands/command.ts';
 import { decideAlterUsers, decideCreateAcls } from '../security/decide-access.ts';
 import { decideAlterConfigs } from '../topics/decide-config.ts';
+import type { ConfigResource } from '../topics/decide-config.ts';
 import { refused, SECURITY_ENTRIES_MAX } from '../commands/decide-items.ts';
 import { decideAlterQuotas } from '../security/decide-quota.ts';
 import { decideRouting } from '../routing/decide-routing.ts';
 import { producerIdRecords } from './decide-skip-ids.ts';
 import { decideSubscription } from '../topics/decide-subscription.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
-import type { RestoreAnswer, RestoreMetadata } from './restore-command.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import { done } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 import { judgeRouting } from '../routing/routing-rules.ts';
 
 /** Leaves the allocator room below the ids of imported batches. */
@@ -45,6 +47,32 @@ const EXISTS = 'it exists with another value';
 type RecordOf<Kind extends MetadataRecord['kind']> = Extract<MetadataRecord, { readonly kind: Kind }>;
 /** The records to append, or the sentence that says what is skipped and why. */
 type Verdict = readonly MetadataRecord[] | string;
+
+export interface RestoreMetadata {
+  readonly kind: 'restore-metadata';
+  /** Each is the base64 of `encodeRecord`. A user's credentials and account must be in one command. */
+  readonly records: readonly string[];
+  /** The producer id counter is raised to at least this. */
+  readonly nextProducerId: number;
+  readonly validateOnly: boolean;
+}
+
+export type RestoreAnswer =
+  | {
+      readonly kind: 'done';
+      readonly value: {
+        readonly skipped: readonly string[];
+        readonly metadataEnd: number;
+        readonly nextProducerId: number;
+      };
+    }
+  | { readonly kind: 'refused'; readonly refusal: Refusal };
+
+export const RESTORE_METADATA: AdminEntry<RestoreMetadata, RestoreAnswer> = {
+  sender: 'admin',
+  fields: () => ({ records: is.list(is.text), nextProducerId: is.natural, validateOnly: is.flag }),
+  decide: decideRestore,
+};
 
 export function decideRestore(
   image: MetadataImage,

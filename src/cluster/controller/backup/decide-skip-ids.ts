@@ -4,6 +4,16 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { ID_MARGINS, queueMode, skipSchemaIds, subscriptionsOf } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
+import type { InternalEntry } from '../commands/entry.ts';
+
+export interface SkipIds {
+  readonly kind: 'skip-ids';
+}
+
+export const SKIP_IDS: InternalEntry<SkipIds> = {
+  sender: 'controller',
+  decide: decideSkipIds,
+};
 
 export function decideSkipIds(image: MetadataImage): Decision<null> {
   const topics = [...image.topicsById.values()];

@@ -3,7 +3,8 @@
  */
 import type { Millis } from '../../../../raft/index.ts';
 import { errorCode } from '../../../kafka-wire/index.ts';
-import type { AdminCommand, AllocateProducerIds, Outcome } from './command.ts';
+import type { AllocateProducerIds } from '../membership/decide-producer-ids.ts';
+import type { AdminCommand, Outcome } from './command.ts';
 
 export interface CommandPort {
   /** Finds the controller, asks again while there is none, for at most `timeout`. Never rejects. */

@@ -14,10 +14,12 @@ import type { Millis, NodeId } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
 import { RetryDelay, sleep } from '../../../platform/ports/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
-import type { BrokerLife, IsrProposal, ItemResult, Outcome } from './command.ts';
+import type { Outcome } from './command.ts';
 import type { Controller } from '../controller.ts';
+import type { BrokerLife, IsrProposal } from './broker-reports.ts';
 import { methodOf } from './controller-codec.ts';
 import type { RemoteCommand } from './controller-codec.ts';
+import type { ItemResult } from './refusal.ts';
 
 export interface ControllerClientPorts {
   readonly self: BrokerLife;

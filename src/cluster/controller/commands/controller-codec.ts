@@ -10,21 +10,9 @@ import type { Endpoint } from '../../../platform/ports/index.ts';
 import { readLevelRange } from '../../../platform/feature-level/index.ts';
 import type { Method } from '../../../replication/rpc/index.ts';
 import { invalidCommand } from './command-gate.ts';
-import type { JsonCommand } from './command-gate.ts';
-import type {
-  AdminCommand,
-  AlterPartition,
-  AnswerOf,
-  BrokerCommand,
-  BrokerHeartbeat,
-  BrokerLife,
-  IsrProposal,
-  ItemResult,
-  Outcome,
-  RegisterBroker,
-} from './command.ts';
+import type { AdminCommand, AnswerOf, BrokerCommand, JsonCommand, Outcome, ProtobufCommand } from './command.ts';
 import { KAFKA_ERROR_OF } from './refusal.ts';
-import type { Refusal, RefusalReason } from './refusal.ts';
+import type { ItemResult, Refusal, RefusalReason } from './refusal.ts';
 import {
   matchedTermOf,
   readListeners,
@@ -32,6 +20,9 @@ import {
   uncheckedFlag,
   writeReportedSettings,
 } from '../../metadata/index.ts';
+import type { AlterPartition } from '../elections/decide-partition.ts';
+import type { BrokerHeartbeat, RegisterBroker } from '../membership/broker-command.ts';
+import type { BrokerLife, IsrProposal } from './broker-reports.ts';
 
 const wire = flotilla.controller;
 
@@ -53,14 +44,15 @@ const JSON_METHOD = method(
   (bytes) => readJsonCommand(wire.Command.decode(bytes).json),
 );
 
-const PROTOBUF_METHODS = new Map<RemoteCommand['kind'], typeof JSON_METHOD>([
-  ['register-broker', method('register', encodeRegister, (bytes) => readRegister(wire.Register.decode(bytes)))],
-  ['broker-heartbeat', method('heartbeat', encodeHeartbeat, (bytes) => readHeartbeat(wire.Heartbeat.decode(bytes)))],
-  [
-    'alter-partition',
-    method('alter-partition', encodeAlterPartition, (bytes) => readAlterPartition(wire.AlterPartition.decode(bytes))),
-  ],
-]);
+const PROTOBUF_METHODS = new Map(
+  Object.entries({
+    'register-broker': method('register', encodeRegister, (bytes) => readRegister(wire.Register.decode(bytes))),
+    'broker-heartbeat': method('heartbeat', encodeHeartbeat, (bytes) => readHeartbeat(wire.Heartbeat.decode(bytes))),
+    'alter-partition': method('alter-partition', encodeAlterPartition, (bytes) =>
+      readAlterPartition(wire.AlterPartition.decode(bytes)),
+    ),
+  } satisfies Record<ProtobufCommand['kind'], typeof JSON_METHOD>),
+);
 
 export const CONTROLLER_METHODS = [JSON_METHOD, ...PROTOBUF_METHODS.values()];
 

@@ -1,7 +1,7 @@
 /** Serves the controller's methods. A broker speaks only for itself: a command must name the incarnation that sent it. */
 import type { Rpc } from '../../../replication/rpc/index.ts';
-import type { BrokerLife } from './command.ts';
 import type { Controller } from '../controller.ts';
+import type { BrokerLife } from './broker-reports.ts';
 import { CONTROLLER_METHODS } from './controller-codec.ts';
 
 /** @param isTrusted whether a node may forward its clients' commands. If not, it retries as if there were no controller. */

@@ -1,10 +1,9 @@
 /** The shared frame of the user, ACL and quota decisions: the feature gate, the batch limit and one result per item. */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
-import type { ItemResult } from './command.ts';
 import type { Decision } from './decision.ts';
 import { refusal } from './refusal.ts';
-import type { RefusalReason } from './refusal.ts';
+import type { ItemResult, RefusalReason } from './refusal.ts';
 
 /** Users, ACLs or quota entities in a cluster, each. */
 export const SECURITY_ENTRIES_MAX = 100_000;

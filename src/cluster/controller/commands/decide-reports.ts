@@ -5,12 +5,11 @@
 import { offset } from '../../../../raft/index.ts';
 import { applyRecords } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
-import { done } from './command.ts';
-import type { BrokerLife, ItemResult } from './command.ts';
 import { livingBroker } from '../membership/decide-broker.ts';
+import type { BrokerLife } from './broker-reports.ts';
 import type { Decision } from './decision.ts';
-import { refusal } from './refusal.ts';
-import type { Refusal } from './refusal.ts';
+import { done, refusal } from './refusal.ts';
+import type { ItemResult, Refusal } from './refusal.ts';
 
 /** @param decide what one report changes; null: nothing is to be changed */
 export function decideReports<Report>(

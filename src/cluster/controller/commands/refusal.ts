@@ -64,3 +64,7 @@ export function refusal(reason: RefusalReason, message: string): Refusal {
 export type ItemResult<Value = null> =
   | { readonly kind: 'done'; readonly value: Value }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
+
+export function done<Value>(value: Value): ItemResult<Value> {
+  return { kind: 'done', value };
+}

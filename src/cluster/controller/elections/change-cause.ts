@@ -1,6 +1,7 @@
 /** Adds reason and time to the partition changes of a decision. The reasons are listed in `src/operations/reasons.ts`. */
 import type { MetadataImage, MetadataRecord, PartitionChanged } from '../../metadata/index.ts';
-import type { AlterPartition, Command } from '../commands/command.ts';
+import type { Command } from '../commands/command.ts';
+import type { AlterPartition } from './decide-partition.ts';
 
 type Cause = NonNullable<PartitionChanged['cause']>;
 

@@ -12,40 +12,110 @@
  * Why the version: a copy of the report that arrives late must not take the rebuilt replica out again.
  */
 import { offset, term } from '../../../../raft/index.ts';
-import type { NodeId } from '../../../../raft/index.ts';
+import type { NodeId, Offset, Term } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { isOfflineReplica } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition } from '../../metadata/index.ts';
-import { done } from '../commands/command.ts';
-import type { AcceptLoss, Answers, LogReport, ReportFailedReplicas } from '../commands/command.ts';
+import { lifeFields } from '../commands/broker-reports.ts';
+import type { BrokerLife, LogReport } from '../commands/broker-reports.ts';
 import { eligibilityOf, livingBroker } from '../membership/decide-broker.ts';
 import { decideReports, reportedPartition } from '../commands/decide-reports.ts';
 import type { ReportedPartition } from '../commands/decide-reports.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
+import type { BrokerEntry } from '../commands/entry.ts';
 import { factsOf, partitionChange } from './partition-change.ts';
-import { refusal } from '../commands/refusal.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
 type Reported = ReportFailedReplicas['replicas'][number];
 
 const FAILED_LOG: LogReport = { lastTerm: term(0), end: offset(0), lossy: true, failed: true };
 
+/**
+ * Replicas of the sender that went offline while it runs, or came back. One that is offline leaves the ISR and the partition gets a
+ * new term, so that nothing that its log has acknowledged counts for anybody any more.
+ */
+export interface ReportFailedReplicas extends BrokerLife {
+  readonly kind: 'report-failed-replicas';
+  readonly replicas: readonly {
+    readonly topicId: string;
+    readonly partition: number;
+    /** The partition version that the sender has applied; a report that was overtaken (a late copy, too) is refused. */
+    readonly version: number;
+    /** Absent: failed and lossy. */
+    readonly log?: LogReport;
+  }[];
+}
+
+/** One result per replica. After `stale-version`, look at newer metadata, and report again if it is still needed. */
+export const REPORT_FAILED_REPLICAS: BrokerEntry<ReportFailedReplicas, readonly ItemResult[]> = {
+  sender: 'broker',
+  fields() {
+    const logReport = is.object({
+      lastTerm: is.natural,
+      end: is.natural,
+      lossy: is.flag,
+      failed: is.flag,
+      rebuilding: is.optional(is.flag),
+      matchedTerm: is.optional(is.natural),
+      isShortened: is.optional(is.flag),
+    });
+    return {
+      ...lifeFields(),
+      replicas: is.list(
+        is.object({ topicId: is.text, partition: is.natural, version: is.natural, log: is.optional(logReport) }),
+      ),
+    };
+  },
+  decide: decideReportFailedReplicas,
+};
+
 export function decideReportFailedReplicas(
   image: MetadataImage,
   command: ReportFailedReplicas,
   context: DecisionContext,
-): Decision<Answers['report-failed-replicas']> {
+): Decision<readonly ItemResult[]> {
   const { node, replicas } = command;
   return decideReports(image, command, replicas, (after, reported) => applyReport(after, node, reported, context));
 }
+
+/**
+ * An operator goes on with what is left of the sender's replica, whose log had failed: it may have lost records, and leads
+ * all the same, unless another replica that may lead holds more.
+ */
+export interface AcceptLoss extends BrokerLife {
+  readonly kind: 'accept-loss';
+  readonly topicId: string;
+  readonly partition: number;
+  /** The partition version that the sender has applied. */
+  readonly version: number;
+  /** What is left. */
+  readonly lastTerm: Term;
+  readonly end: Offset;
+}
+
+/** Once it is done, somebody leads, and the loss is counted. */
+export const ACCEPT_LOSS: BrokerEntry<AcceptLoss, ItemResult> = {
+  sender: 'broker',
+  fields: () => ({
+    ...lifeFields(),
+    topicId: is.text,
+    partition: is.natural,
+    version: is.natural,
+    lastTerm: is.natural,
+    end: is.natural,
+  }),
+  decide: decideAcceptLoss,
+};
 
 /** Its broker had the log cut before the damage, because an operator said so. Never while somebody leads: then nothing need be lost. */
 export function decideAcceptLoss(
   image: MetadataImage,
   command: AcceptLoss,
   context: DecisionContext,
-): Decision<Answers['accept-loss']> {
-  const refused = (why: Refusal): Decision<Answers['accept-loss']> => {
+): Decision<ItemResult> {
+  const refused = (why: Refusal): Decision<ItemResult> => {
     return { records: [], answer: { kind: 'refused', refusal: why } };
   };
   const found = livingBroker(image, command);

@@ -2,16 +2,52 @@
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, gapsOf, PARTITION_GAPS_MAX } from '../../metadata/index.ts';
 import type { Gap, MetadataImage } from '../../metadata/index.ts';
-import { done } from '../commands/command.ts';
-import type { Answers, ChangeGaps } from '../commands/command.ts';
 import { reportedPartition } from '../commands/decide-reports.ts';
 import type { Decision } from '../commands/decision.ts';
-import { refusal } from '../commands/refusal.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import type { BrokerEntry } from '../commands/entry.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
-type GapsDecision = Decision<Answers['change-gaps']>;
+type GapsDecision = Decision<ItemResult>;
 
 const refused = (why: Refusal): GapsDecision => ({ records: [], answer: { kind: 'refused', refusal: why } });
+
+/** From the partition's leader. Feature level 5. */
+export interface ChangeGaps {
+  readonly kind: 'change-gaps';
+  readonly topicId: string;
+  readonly partition: number;
+  readonly leaderTerm: number;
+  /** Gaps below it are forgotten. */
+  readonly logStart: number;
+  /** Ascending. */
+  readonly added: readonly Gap[];
+}
+
+export const CHANGE_GAPS: BrokerEntry<ChangeGaps, ItemResult> = {
+  sender: 'broker',
+  fields() {
+    const gapMarker = is.object({ producerId: is.natural, producerEpoch: is.whole, committed: is.flag });
+    const gap = is.object({
+      partition: is.natural,
+      base: is.natural,
+      end: is.natural,
+      term: is.natural,
+      marker: is.nullable(gapMarker),
+      openProducers: is.optional(is.list(is.natural)),
+      voters: is.optional(is.list(is.object({ node: is.natural, directory: is.name }))),
+    });
+    return {
+      topicId: is.text,
+      partition: is.natural,
+      leaderTerm: is.natural,
+      logStart: is.natural,
+      added: is.list(gap),
+    };
+  },
+  decide: decideGaps,
+};
 
 export function decideGaps(image: MetadataImage, command: ChangeGaps): GapsDecision {
   const { topicId, partition, leaderTerm, logStart, added } = command;

@@ -5,43 +5,47 @@
  * and each member's incarnation. Whatever moved meanwhile refuses it, so a late copy can do no harm (M37, KIP-903).
  */
 import { present } from '../../../../raft/index.ts';
-import type { Member, NodeId } from '../../../../raft/index.ts';
+import type { Member, NodeId, Term } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { checkingNodes, isLive, preferredRacks, preferredReplicas } from '../../metadata/index.ts';
 import type { MetadataImage, Partition, Topic, MetadataRecord, PartitionChanged } from '../../metadata/index.ts';
 import { betterSuccessor, preferring } from '../../serving/index.ts';
-import { done } from '../commands/command.ts';
-import type {
-  AlterPartition,
-  Answers,
-  BrokerLife,
-  ElectLeaders,
-  InternalCommand,
-  IsrProposal,
-  ItemResult,
-  ReportQuorumLeader,
-} from '../commands/command.ts';
+import { lifeFields } from '../commands/broker-reports.ts';
+import type { BrokerLife, IsrProposal } from '../commands/broker-reports.ts';
 import { livingBroker } from '../membership/decide-broker.ts';
 import { dropsSoundFollowers } from '../membership/decide-demotion.ts';
 import { decideReports, reportedPartition } from '../commands/decide-reports.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
-import { factsOf, partitionChange, topicFlush, unchanged } from './partition-change.ts';
+import type { AdminEntry, BrokerEntry, InternalEntry, ProtobufEntry } from '../commands/entry.ts';
+import { BALANCE_MOVES_MAX, factsOf, partitionChange, topicFlush, unchanged } from './partition-change.ts';
 import type { Facts } from './partition-change.ts';
 import { quorumIsr } from './quorum-isr.ts';
 import { resetQuorum } from './quorum-reset.ts';
-import { refusal } from '../commands/refusal.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 import { workerHandover } from '../reassignment/worker-move.ts';
 import { hasPreferredLeader, preferredSuccessor, requestedSuccessor } from './preferred-successor.ts';
 
-/** Most leaderships that move in one pass of the balancer: each is a short pause for its producers. */
-export const BALANCE_MOVES_MAX = 1000;
+export interface AlterPartition extends BrokerLife {
+  readonly kind: 'alter-partition';
+  readonly proposals: readonly IsrProposal[];
+}
+
+/** Per proposal: the partition's new version. */
+type AlterPartitionAnswer = readonly ItemResult<{ readonly version: number }>[];
+
+export const ALTER_PARTITION: ProtobufEntry<AlterPartition, AlterPartitionAnswer> = {
+  sender: 'broker',
+  fields: 'protobuf',
+  decide: decideAlterPartition,
+};
 
 export function decideAlterPartition(
   image: MetadataImage,
   command: AlterPartition,
   context: DecisionContext,
-): Decision<Answers['alter-partition']> {
+): Decision<AlterPartitionAnswer> {
   const found = livingBroker(image, command);
   if (found.kind === 'refused') return { records: [], answer: command.proposals.map(() => found) };
   const records: PartitionChanged[] = [];
@@ -125,18 +129,40 @@ function ineligibleMember(image: MetadataImage, member: Member, partition: Parti
   return null;
 }
 
+export interface ElectLeaders {
+  readonly kind: 'elect-leaders';
+  readonly election: 'preferred' | 'unclean';
+  /** Null: all partitions; those that need none are then left out of the answer. */
+  readonly partitions: readonly { readonly topic: string; readonly partition: number }[] | null;
+}
+
+export interface ElectionResult {
+  readonly topic: string;
+  readonly partition: number;
+  readonly result: ItemResult;
+}
+
+export const ELECT_LEADERS: AdminEntry<ElectLeaders, readonly ElectionResult[]> = {
+  sender: 'admin',
+  fields: () => ({
+    election: is.oneOf('preferred', 'unclean'),
+    partitions: is.nullable(is.list(is.object({ topic: is.text, partition: is.whole }))),
+  }),
+  decide: decideElectLeaders,
+};
+
 /** An operator asks for elections. */
 export function decideElectLeaders(
   image: MetadataImage,
   command: ElectLeaders,
   context: DecisionContext,
-): Decision<Answers['elect-leaders']> {
+): Decision<readonly ElectionResult[]> {
   const facts = factsOf(image, context);
   const all = command.partitions === null;
   const wanted = command.partitions ?? everyPartition(image);
   const records: MetadataRecord[] = [];
   const changed = new Set<string>();
-  const answer: Answers['elect-leaders'][number][] = [];
+  const answer: ElectionResult[] = [];
   for (const { topic: name, partition: index } of wanted) {
     if (context.transferred?.has(`${name}/${index}`) === true) {
       answer.push({ topic: name, partition: index, result: transferResult(facts, name, index) });
@@ -219,6 +245,17 @@ function electUnclean(facts: Facts, topic: Topic, partition: Partition): Partiti
   return refusal('eligible-leaders-not-available', why);
 }
 
+/** Moves leaderships to preferred replicas that are in the ISR. */
+export interface BalanceLeaders {
+  readonly kind: 'balance-leaders';
+  readonly excluded?: readonly NodeId[];
+}
+
+export const BALANCE_LEADERS: InternalEntry<BalanceLeaders> = {
+  sender: 'controller',
+  decide: (image, command, context) => decideBalanceLeaders(image, BALANCE_MOVES_MAX, context, command.excluded ?? []),
+};
+
 /** Leaderships return to the preferred replicas that are live and in the ISR. */
 export function decideBalanceLeaders(
   image: MetadataImage,
@@ -238,6 +275,17 @@ export function decideBalanceLeaders(
   }
   return { records, answer: null };
 }
+
+/** Moves leaderships from these nodes to ISR members with more disk space. */
+export interface LeaveFullDisks {
+  readonly kind: 'leave-full-disks';
+  readonly nodes: readonly NodeId[];
+}
+
+export const LEAVE_FULL_DISKS: InternalEntry<LeaveFullDisks> = {
+  sender: 'controller',
+  decide: (image, command, context) => decideLeaveFullDisks(image, BALANCE_MOVES_MAX, context, command.nodes),
+};
 
 /** A leader without disk space can neither take records nor deliver a queue's messages. It stays if no ISR member has more. */
 export function decideLeaveFullDisks(
@@ -261,12 +309,19 @@ export function decideLeaveFullDisks(
   return { records, answer: null };
 }
 
+/** Elects among restarted or lossy replicas where waiting for the others has lasted long enough. */
+export interface ElectLossy {
+  readonly kind: 'elect-lossy';
+  readonly partitions: readonly { readonly topicId: string; readonly partition: number }[];
+}
+
+export const ELECT_LOSSY: InternalEntry<ElectLossy> = {
+  sender: 'controller',
+  decide: decideElectLossy,
+};
+
 /** The wait for absent replicas is over: the most complete live one leads. Under `flush=always` that takes a live ELR member. */
-export function decideElectLossy(
-  image: MetadataImage,
-  command: Extract<InternalCommand, { readonly kind: 'elect-lossy' }>,
-  context: DecisionContext,
-): Decision<null> {
+export function decideElectLossy(image: MetadataImage, command: ElectLossy, context: DecisionContext): Decision<null> {
   const facts = factsOf(image, context);
   const records: MetadataRecord[] = [];
   for (const { topicId, partition: index } of command.partitions) {
@@ -281,11 +336,25 @@ export function decideElectLossy(
   return { records, answer: null };
 }
 
+export interface ReportQuorumLeader extends BrokerLife {
+  readonly kind: 'report-quorum-leader';
+  readonly reports: readonly { readonly topicId: string; readonly partition: number; readonly term: Term }[];
+}
+
+export const REPORT_QUORUM_LEADER: BrokerEntry<ReportQuorumLeader, readonly ItemResult[]> = {
+  sender: 'broker',
+  fields: () => ({
+    ...lifeFields(),
+    reports: is.list(is.object({ topicId: is.text, partition: is.natural, term: is.natural })),
+  }),
+  decide: decideReportQuorumLeader,
+};
+
 /** A quorum partition's leader tells the cluster who it is. Newer terms win; within a term only a forgotten leader is restored. */
 export function decideReportQuorumLeader(
   image: MetadataImage,
   command: ReportQuorumLeader,
-): Decision<Answers['report-quorum-leader']> {
+): Decision<readonly ItemResult[]> {
   return decideReports(image, command, command.reports, (after, report) => recordLeader(after, command, report));
 }
 

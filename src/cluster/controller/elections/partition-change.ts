@@ -39,6 +39,9 @@ import { electLeader } from './election.ts';
 import type { ElectionRules, Elected } from './election.ts';
 import { withEligibility, withoutEligibility } from './last-eligible.ts';
 
+/** Most leaderships that move in one pass of the balancer: each is a short pause for its producers. */
+export const BALANCE_MOVES_MAX = 1000;
+
 /** What is wanted; what is left out stays. */
 export interface PartitionTarget {
   readonly isr?: readonly NodeId[];

@@ -18,11 +18,13 @@ import type { Clock, Timer } from '../../../../storage/index.ts';
 import { retryDelayMs } from '../../../platform/ports/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
-import type { BrokerHeartbeat, FoundReplica, Outcome, RegisterBroker } from '../commands/command.ts';
+import type { Outcome } from '../commands/command.ts';
 import type { ControllerClient } from '../commands/controller-client.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import type { FoundReplica } from '../commands/broker-reports.ts';
 import { workersNeedLevel } from './machine-rules.ts';
 import type { Refusal } from '../commands/refusal.ts';
+import type { BrokerHeartbeat, RegisterBroker } from './broker-command.ts';
 
 export type LifecycleState = 'starting' | 'registering' | 'fenced' | 'serving' | 'leaving' | 'stopped' | 'superseded';
 

@@ -23,34 +23,36 @@ import {
   partitionVoters,
   uncheckedFlag,
 } from '../../metadata/index.ts';
-import type { Broker, MetadataImage, Partition, MetadataRecord } from '../../metadata/index.ts';
+import type { Broker, Demotion, MetadataImage, MetadataRecord, Partition } from '../../metadata/index.ts';
 import { FeatureLevel, levelMismatch } from '../../../platform/feature-level/index.ts';
 import { withoutMaintenance } from '../autopilot/decide-autopilot.ts';
-import { done } from '../commands/command.ts';
-import type {
-  Answers,
-  BrokerHeartbeat,
-  BrokerLife,
-  LogReport,
-  RegisterBroker,
-  UnregisterBroker,
-} from '../commands/command.ts';
+import type { BrokerLife, LogReport } from '../commands/broker-reports.ts';
 import { isNeeded } from './decide-demotion.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
+import type { AdminEntry, InternalEntry, ProtobufEntry } from '../commands/entry.ts';
 import { hasRestarted, isBlocked } from '../elections/log-comparison.ts';
 import { refuseMachine } from './machine-rules.ts';
-import { refuseInsecure, registeredSettings } from './settings-rules.ts';
+import { lateSettings, refuseInsecure, registeredSettings } from './settings-rules.ts';
 import { factsOf, partitionChange } from '../elections/partition-change.ts';
 import type { PartitionTarget } from '../elections/partition-change.ts';
-import { refusal } from '../commands/refusal.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
+import type { BrokerHeartbeat, RegisterBroker } from './broker-command.ts';
+
+/** The broker acts in no isr group before its own image shows its incarnation. */
+export const REGISTER_BROKER: ProtobufEntry<RegisterBroker, ItemResult> = {
+  sender: 'broker',
+  fields: 'protobuf',
+  decide: decideRegisterBroker,
+};
 
 /** A broker begins a new life. Ends the old one's leaderships; what the restart may have lost leaves ISR and ELR. */
 export function decideRegisterBroker(
   image: MetadataImage,
   command: RegisterBroker,
   context: DecisionContext,
-): Decision<Answers['register-broker']> {
+): Decision<ItemResult> {
   const { kind: _kind, knownIncarnations: _known, levels: _levels, settings: _settings, found, ...life } = command;
   const before = image.brokers.get(command.node);
   if (before !== undefined && before.incarnation === command.incarnation) return { records: [], answer: done(null) };
@@ -139,18 +141,40 @@ function refuseRegistration(
   );
 }
 
+/** Refused with `stale-incarnation` (another life is registered: stop) or `unknown-broker` (register again). */
+type HeartbeatAnswer = ItemResult<{
+  readonly fenced: boolean;
+  readonly mayStop: boolean;
+  readonly demoted?: boolean;
+  /** The end of the committed metadata, if the sender has applied less. From feature level 5. */
+  readonly metadataEnd?: number;
+  /** The nodes that have as little disk space as the sender, or less; absent if no node is low on space. */
+  readonly lowOnSpace?: readonly NodeId[];
+  readonly diskFull?: readonly NodeId[];
+  readonly diskAtFloor?: readonly NodeId[];
+}>;
+
+export const BROKER_HEARTBEAT: ProtobufEntry<BrokerHeartbeat, HeartbeatAnswer> = {
+  sender: 'broker',
+  fields: 'protobuf',
+  decide: (image, command, context) => {
+    const { records, answer } = decideHeartbeat(image, command, context);
+    return { records: [...lateSettings(image, command), ...records], answer };
+  },
+};
+
 export function decideHeartbeat(
   image: MetadataImage,
   command: BrokerHeartbeat,
   context: DecisionContext,
-): Decision<Answers['broker-heartbeat']> {
+): Decision<HeartbeatAnswer> {
   const found = livingBroker(image, command);
   if (found.kind === 'refused') return { records: [], answer: found };
   const broker = found.broker;
   const lowOnSpace = context.lowOnSpace(command.diskFull === true ? 'diskFull' : 'lowOnSpace');
   const [diskFull, diskAtFloor] = [context.lowOnSpace('diskFull'), context.lowOnSpace('diskAtFloor')];
   const isBehind = command.appliedEnd < image.end && image.featureLevel >= FeatureLevel.V5;
-  const answer = (fenced: boolean, mayStop: boolean): Answers['broker-heartbeat'] =>
+  const answer = (fenced: boolean, mayStop: boolean): HeartbeatAnswer =>
     done({
       fenced,
       mayStop,
@@ -181,6 +205,20 @@ export function decideHeartbeat(
   return { records: unfenceRecords(image, command, context), answer: answer(false, false) };
 }
 
+type FenceReason = 'node-down' | 'node-restarted' | 'session-timeout' | 'metadata-stalled' | Demotion['reason'];
+
+/** `others` are fenced in the same step. */
+export interface FenceBroker extends BrokerLife {
+  readonly kind: 'fence-broker';
+  readonly reason: FenceReason;
+  readonly others?: readonly BrokerLife[];
+}
+
+export const FENCE_BROKER: InternalEntry<FenceBroker> = {
+  sender: 'controller',
+  decide: (image, command, context) => decideFenceBroker(image, [command, ...(command.others ?? [])], context),
+};
+
 /** The controller's own decision, after silence or a hint. Does nothing when that life is not registered or fenced already. */
 export function decideFenceBroker(
   image: MetadataImage,
@@ -204,14 +242,25 @@ export function fenceAll(
   return fenceRecords(image, serving, context, unregistered);
 }
 
+export interface UnregisterBroker {
+  readonly kind: 'unregister-broker';
+  readonly node: NodeId;
+}
+
+export const UNREGISTER_BROKER: AdminEntry<UnregisterBroker, ItemResult> = {
+  sender: 'admin',
+  fields: () => ({ node: is.natural }),
+  decide: decideUnregisterBroker,
+};
+
 /** Forgets a broker that does not serve. Its replicas stay assigned to it until they are moved. */
 export function decideUnregisterBroker(
   image: MetadataImage,
   command: UnregisterBroker,
   context: DecisionContext,
-): Decision<Answers['unregister-broker']> {
+): Decision<ItemResult> {
   const broker = image.brokers.get(command.node);
-  const refuse = (refused: Refusal): Decision<Answers['unregister-broker']> => ({
+  const refuse = (refused: Refusal): Decision<ItemResult> => ({
     records: [],
     answer: { kind: 'refused', refusal: refused },
   });

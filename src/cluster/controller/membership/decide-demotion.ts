@@ -9,17 +9,25 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { countingReplicas, isLive, isSound, minInsyncReplicas, preferredRacks } from '../../metadata/index.ts';
-import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
+import type { Demotion, MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
 import { betterSuccessor, preferring } from '../../serving/index.ts';
-import type { InternalCommand, IsrProposal } from '../commands/command.ts';
+import type { IsrProposal } from '../commands/broker-reports.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
+import type { InternalEntry } from '../commands/entry.ts';
 import { peersOf } from './impairments.ts';
-import type { DemotionChange } from './impairments.ts';
+import type { DemotionChange, Link } from './impairments.ts';
 import { hasRestarted } from '../elections/log-comparison.ts';
-import { factsOf, partitionChange } from '../elections/partition-change.ts';
+import { BALANCE_MOVES_MAX, factsOf, partitionChange } from '../elections/partition-change.ts';
 import type { Facts, PartitionTarget } from '../elections/partition-change.ts';
 
-type RelieveBroker = Extract<InternalCommand, { readonly kind: 'relieve-broker' }>;
+export interface DemoteBroker extends DemotionChange {
+  readonly kind: 'demote-broker';
+}
+
+export const DEMOTE_BROKER: InternalEntry<DemoteBroker> = {
+  sender: 'controller',
+  decide: decideDemoteBroker,
+};
 
 /** The record and its event are a batch by themselves, which is small enough for a link that drops large packets. */
 export function decideDemoteBroker(image: MetadataImage, { node, demotion }: DemotionChange): Decision<null> {
@@ -28,6 +36,19 @@ export function decideDemoteBroker(image: MetadataImage, { node, demotion }: Dem
   const { incarnation } = broker;
   return { records: [{ kind: 'broker-demoted', node, incarnation, ...(demotion && { demotion }) }], answer: null };
 }
+
+/** Moves the leaderships of a demoted node, and takes it out of ISRs. `links` carry no data. */
+export interface RelieveBroker {
+  readonly kind: 'relieve-broker';
+  readonly node: NodeId;
+  readonly reason: Demotion['reason'];
+  readonly links: readonly Link[];
+}
+
+export const RELIEVE_BROKER: InternalEntry<RelieveBroker> = {
+  sender: 'controller',
+  decide: (image, command, context) => decideRelieveBroker(image, command, BALANCE_MOVES_MAX, context),
+};
 
 export function decideRelieveBroker(
   image: MetadataImage,

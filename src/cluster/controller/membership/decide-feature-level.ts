@@ -5,11 +5,24 @@
  */
 import { describeLevels, supportsLevel } from '../../../platform/feature-level/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
-import { done } from '../commands/command.ts';
-import type { ItemResult, RaiseFeatureLevel } from '../commands/command.ts';
 import { queueConfigsAtLevel } from '../routing/decide-routing.ts';
 import type { Decision, DecisionContext, MemberVersion } from '../commands/decision.ts';
-import { refusal } from '../commands/refusal.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
+
+export interface RaiseFeatureLevel {
+  readonly kind: 'raise-feature-level';
+  readonly level: number;
+  readonly validateOnly: boolean;
+}
+
+export const RAISE_FEATURE_LEVEL: AdminEntry<RaiseFeatureLevel, ItemResult> = {
+  sender: 'admin',
+  fields: () => ({ level: is.whole, validateOnly: is.flag }),
+  decide: decideRaiseFeatureLevel,
+};
 
 export function decideRaiseFeatureLevel(
   image: MetadataImage,

@@ -14,16 +14,34 @@ import {
   siblingIn,
   targetVoters,
 } from '../../metadata/index.ts';
-import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
+import type { MetadataImage, MetadataRecord, ReportedVoters } from '../../metadata/index.ts';
 import { bestVoter, openNodes } from '../autopilot/voter-choice.ts';
 import type { VoterChange } from '../autopilot/voter-choice.ts';
-import { done } from '../commands/command.ts';
-import type { ChangeVoter, ItemResult, ReportQuorumVoters } from '../commands/command.ts';
+import { lifeFields } from '../commands/broker-reports.ts';
+import type { BrokerLife } from '../commands/broker-reports.ts';
 import { decideReports, reportedPartition } from '../commands/decide-reports.ts';
 import type { Decision } from '../commands/decision.ts';
+import type { AdminEntry, BrokerEntry, InternalEntry } from '../commands/entry.ts';
 import { votingNodes } from './machine-rules.ts';
-import { refusal } from '../commands/refusal.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
+import { withQuorumCompletions } from '../reassignment/decide-reassignment.ts';
+
+/** Assigns or withdraws a vote in the metadata group. The change itself follows once it is safe. */
+export interface ChangeVoter {
+  readonly kind: 'change-voter';
+  readonly change: 'add' | 'remove';
+  readonly node: NodeId;
+  /** Must match the node's directory id. Null matches any. */
+  readonly directory: string | null;
+}
+
+export const CHANGE_VOTER: AdminEntry<ChangeVoter, ItemResult> = {
+  sender: 'admin',
+  fields: () => ({ change: is.oneOf('add', 'remove'), node: is.natural, directory: is.nullable(is.text) }),
+  decide: decideChangeVoter,
+};
 
 export function decideChangeVoter(image: MetadataImage, command: ChangeVoter): Decision<ItemResult> {
   const { change, node } = command;
@@ -38,6 +56,16 @@ export function decideChangeVoter(image: MetadataImage, command: ChangeVoter): D
   const added = successor === undefined ? [] : [successor];
   return { records: assigned(image, [...others, ...added], added, node, wanted), answer: done(null) };
 }
+
+/** A step of Autopilot. */
+export interface AssignVoters extends VoterChange {
+  readonly kind: 'assign-voters';
+}
+
+export const ASSIGN_VOTERS: InternalEntry<AssignVoters> = {
+  sender: 'controller',
+  decide: decideAssignVoters,
+};
 
 export function decideAssignVoters(image: MetadataImage, { nodes }: VoterChange): Decision<null> {
   const added = nodes.filter((node) => !image.assignedVoters.includes(node));
@@ -123,6 +151,35 @@ function refuseRemove(
     `removing node ${node} would lose the quorum: ${live.length} of the remaining ${others.length} voters would be up; start or remove node ${down} first`,
   );
 }
+
+/** The sender leads these quorum partitions, and their voters have changed. */
+export interface ReportQuorumVoters extends BrokerLife {
+  readonly kind: 'report-quorum-voters';
+  readonly reports: readonly {
+    readonly topicId: string;
+    readonly partition: number;
+    /** The partition version that the sender has applied. Any other is refused. */
+    readonly version: number;
+    readonly reported: ReportedVoters;
+  }[];
+}
+
+export const REPORT_QUORUM_VOTERS: BrokerEntry<ReportQuorumVoters, readonly ItemResult[]> = {
+  sender: 'broker',
+  fields() {
+    const reportedVoters = is.object({
+      voters: is.list(is.object({ node: is.natural, directory: is.name })),
+      position: is.object({ end: is.natural, term: is.natural }),
+    });
+    return {
+      ...lifeFields(),
+      reports: is.list(
+        is.object({ topicId: is.text, partition: is.natural, version: is.natural, reported: reportedVoters }),
+      ),
+    };
+  },
+  decide: (image, command, context) => withQuorumCompletions(image, decideReportQuorumVoters(image, command), context),
+};
 
 export function decideReportQuorumVoters(
   image: MetadataImage,

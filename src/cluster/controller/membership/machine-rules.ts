@@ -3,9 +3,9 @@ import type { NodeId } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { machineOf } from '../../metadata/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
-import type { RegisterBroker } from '../commands/command.ts';
 import { refusal } from '../commands/refusal.ts';
 import type { Refusal } from '../commands/refusal.ts';
+import type { RegisterBroker } from './broker-command.ts';
 
 export function workersNeedLevel(node: NodeId, level: number): Refusal {
   const next = 'upgrade all nodes and run `flotilla cluster upgrade`';

@@ -10,9 +10,9 @@ import {
   whyInsecure,
 } from '../../metadata/index.ts';
 import type { Broker, MetadataImage, MetadataRecord, NodeSettings, ReportedSettings } from '../../metadata/index.ts';
-import type { BrokerHeartbeat, RegisterBroker } from '../commands/command.ts';
 import { refusal } from '../commands/refusal.ts';
 import type { Refusal } from '../commands/refusal.ts';
+import type { BrokerHeartbeat, RegisterBroker } from './broker-command.ts';
 
 export function refuseInsecure(image: MetadataImage, command: RegisterBroker): Refusal | null {
   const reason = command.settings === undefined ? null : whyInsecure(image, command, command.settings);

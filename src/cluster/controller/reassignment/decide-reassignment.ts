@@ -39,22 +39,72 @@ import type {
   Topic,
 } from '../../metadata/index.ts';
 import { placementRecords, withPins } from '../autopilot/decide-autopilot.ts';
-import { done } from '../commands/command.ts';
-import type { Answers, ReassignPartitions } from '../commands/command.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
+import type { AdminEntry, InternalEntry } from '../commands/entry.ts';
 import { factsOf, partitionChange, unchanged } from '../elections/partition-change.ts';
-import { refusal } from '../commands/refusal.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
 import { refuseRepeated, repeated } from '../commands/repeated.ts';
+import * as is from '../commands/shapes.ts';
 
 type Item = ReassignPartitions['partitions'][number];
-type Results = Answers['reassign-partitions'];
+/** Per partition: the version that shows the change. */
+type Results = readonly ItemResult<{ readonly version: number }>[];
 
 /** What a request says about a topic beyond its moves. */
 interface Wish {
   readonly pins: number[];
   wantedReplicas?: number;
 }
+
+export interface ReassignPartitions {
+  readonly kind: 'reassign-partitions';
+  readonly partitions: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    /** Unchecked node ids. Null cancels the reassignment. */
+    readonly replicas: readonly number[] | null;
+    /** From feature level 5: refuse it if the partition has changed. A node's own request must not undo an operator's. */
+    readonly expected?: { readonly topicId: string; readonly version: number };
+  }[];
+  readonly allowReplicationFactorChange: boolean;
+  /**
+   * Absent: the replicas were chosen by hand, which pins them. `planned`: the planner chose them. `resize`: it did, and their
+   * number is the topic's new replication factor.
+   */
+  readonly intent?: 'planned' | 'resize';
+}
+
+export const REASSIGN_PARTITIONS: AdminEntry<ReassignPartitions, Results> = {
+  sender: 'admin',
+  fields: () => ({
+    partitions: is.list(
+      is.object({
+        topic: is.text,
+        partition: is.whole,
+        replicas: is.nullable(is.list(is.whole)),
+        expected: is.optional(is.object({ topicId: is.text, version: is.whole })),
+      }),
+    ),
+    allowReplicationFactorChange: is.flag,
+    intent: is.optional(is.oneOf('planned', 'resize')),
+  }),
+  decide: decideReassignPartitions,
+};
+
+/** A step of Autopilot. */
+export interface MoveReplicas {
+  readonly kind: 'move-replicas';
+  readonly controller: NodeId;
+  readonly goal: string;
+  readonly partitions: ReassignPartitions['partitions'];
+}
+
+export const MOVE_REPLICAS: InternalEntry<MoveReplicas, Results> = {
+  sender: 'controller',
+  decide: (image, { goal, partitions }, context) =>
+    decideReassignPartitions(image, { partitions, allowReplicationFactorChange: true }, context, goal),
+};
 
 /** With `goal`, the moves are those of Autopilot. */
 export function decideReassignPartitions(
@@ -182,6 +232,15 @@ function admitted(
   const mayHost = (node: NodeId): boolean => removedAt === undefined || context.appliedEnd(node) > removedAt;
   return [...new Set([...target.filter((node) => replicas.includes(node) || mayHost(node)), ...replicas])];
 }
+
+export interface AdvanceReassignments {
+  readonly kind: 'advance-reassignments';
+}
+
+export const ADVANCE_REASSIGNMENTS: InternalEntry<AdvanceReassignments> = {
+  sender: 'controller',
+  decide: (image, _command, context) => decideAdvanceReassignments(image, context),
+};
 
 export function decideAdvanceReassignments(image: MetadataImage, context: DecisionContext): Decision<null> {
   const records = [...image.topicsById.values()].flatMap((topic) =>

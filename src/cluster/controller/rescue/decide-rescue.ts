@@ -9,20 +9,29 @@ import { term } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import { applyRecords, isLive, mayLoseRecords, runningRescue } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Rescue, RescuedPartition } from '../../metadata/index.ts';
-import type { InternalCommand } from '../commands/command.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
+import type { InternalEntry } from '../commands/entry.ts';
 import { withoutEligibility } from '../elections/last-eligible.ts';
 import { factsOf, partitionChange, unchanged } from '../elections/partition-change.ts';
 import { resetRecords } from '../elections/quorum-reset.ts';
 import { fenceAll } from '../membership/decide-broker.ts';
 import { replaceLostNodes, withReplicaReplaced } from './replace-lost-nodes.ts';
 
-type CommandOf<Kind> = Extract<InternalCommand, { readonly kind: Kind }>;
+export interface BeginRescue {
+  readonly kind: 'begin-rescue';
+  readonly controller: NodeId;
+  readonly rescue: Rescue;
+}
+
+export const BEGIN_RESCUE: InternalEntry<BeginRescue> = {
+  sender: 'controller',
+  decide: decideBeginRescue,
+};
 
 /** All nodes were stopped. Fencing them in one step keeps every in-sync replica eligible. */
 export function decideBeginRescue(
   image: MetadataImage,
-  { rescue }: CommandOf<'begin-rescue'>,
+  { rescue }: BeginRescue,
   context: DecisionContext,
 ): Decision<null> {
   if (rescue.number <= (image.rescue?.number ?? 0)) return { records: [], answer: null };
@@ -46,9 +55,20 @@ function admitBestCopy(image: MetadataImage, { lost }: Rescue, entry: RescuedPar
   return [{ ...unchanged(partition), replicas: [...partition.replicas, entry.best] }];
 }
 
+export interface AdvanceRescue {
+  readonly kind: 'advance-rescue';
+  readonly controller: NodeId;
+  readonly repaired?: { readonly topicId: string; readonly partition: number };
+}
+
+export const ADVANCE_RESCUE: InternalEntry<AdvanceRescue> = {
+  sender: 'controller',
+  decide: decideAdvanceRescue,
+};
+
 export function decideAdvanceRescue(
   image: MetadataImage,
-  { repaired }: CommandOf<'advance-rescue'>,
+  { repaired }: AdvanceRescue,
   context: DecisionContext,
 ): Decision<null> {
   const rescue = runningRescue(image);

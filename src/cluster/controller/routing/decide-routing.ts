@@ -11,17 +11,85 @@ import {
   TRANSIENT,
 } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
-import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../../metadata/routing/index.ts';
+import {
+  affectedByPolicies,
+  applyRouting,
+  changeAboveLevel,
+  PARAMETER_COMPONENTS,
+  queueConfigs,
+} from '../../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../../metadata/routing/index.ts';
+import { lifeFields } from '../commands/broker-reports.ts';
 import { layeredChanges } from '../topics/config-changes.ts';
 import { permissionRemovals } from '../security/decide-accounts.ts';
 import { decideCreateTopics, delayTopicOf } from '../topics/decide-topic.ts';
 import { partitionCreated } from '../placement/topic-placement.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import * as is from '../commands/shapes.ts';
 import type { ChangeRouting, RoutingAnswer, RoutingRefusal } from './routing-command.ts';
 import { judgeRouting } from './routing-rules.ts';
 
 const recordOf = (change: RoutingChange): MetadataRecord => ({ kind: 'routing-changed', change });
+
+export const CHANGE_ROUTING: AdminEntry<ChangeRouting, RoutingAnswer> = {
+  sender: 'admin',
+  fields() {
+    const named = { vhost: is.text, name: is.text };
+    const declared = { ...named, durable: is.flag, autoDelete: is.flag, arguments: is.table };
+    const binding = is.object({
+      vhost: is.text,
+      source: is.text,
+      destination: is.text,
+      topic: is.nullable(is.name),
+      routingKey: is.text,
+      arguments: is.table,
+    });
+    const parameter = is.object({ component: is.oneOf(...PARAMETER_COMPONENTS), owner: is.text, name: is.text });
+    const routingChange = is.union<RoutingChange>({
+      'create-vhost': is.object({ vhost: is.text, instance: is.optional(is.name) }),
+      'delete-vhost': is.object({ vhost: is.text }),
+      'set-policy': is.object({
+        vhost: is.text,
+        policy: is.object({
+          name: is.text,
+          pattern: is.text,
+          applyTo: is.text,
+          priority: is.whole,
+          definition: is.table,
+        }),
+      }),
+      'delete-policy': is.object(named),
+      'set-parameter': is.object({ parameter }),
+      'delete-parameter': is.object({ parameter }),
+      'declare-exchange': is.object({ exchange: is.object({ ...declared, type: is.text, internal: is.flag }) }),
+      'delete-exchange': is.object(named),
+      'declare-queue': is.object({
+        queue: is.object({
+          ...declared,
+          topic: is.name,
+          configs: is.table,
+          home: is.nullable(is.object({ ...lifeFields(), id: is.natural })),
+        }),
+      }),
+      'delete-queue': is.object({ topic: is.name }),
+      bind: is.object({ binding }),
+      unbind: is.object({ binding }),
+    });
+    return {
+      change: is.nullable(routingChange),
+      ifMissing: is.unchecked,
+      leader: is.unchecked,
+      ifUnused: is.unchecked,
+      instance: is.unchecked,
+      partitions: is.unchecked,
+      ifTransient: is.unchecked,
+      logEnd: is.unchecked,
+      ifUnreachable: is.unchecked,
+    };
+  },
+  decide: decideRouting,
+};
 
 export function decideRouting(
   image: MetadataImage,

@@ -1,4 +1,7 @@
-/** The command that changes the routing table, and its answer. Repeating it after an unknown outcome is safe. */
+/**
+ * The command that changes the routing table, and its answer. Repeating it after an unknown outcome is safe. Its entry is in
+ * `decide-routing.ts`.
+ */
 import type { NodeId } from '../../../../raft/index.ts';
 import type { RoutingChange } from '../../metadata/routing/index.ts';
 

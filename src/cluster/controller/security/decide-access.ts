@@ -1,24 +1,53 @@
 /** Validates changes of users and ACLs and turns them into metadata records. */
 import {
+  ACL_OPERATIONS,
   aclKey,
   invalidAcl,
   invalidKeyAcl,
   matchesFilter,
+  PATTERN_TYPES,
+  PERMISSIONS,
+  RESOURCE_TYPES,
   SCRAM_ITERATIONS,
+  SCRAM_MECHANISMS,
   SECURITY_NAME_MAX,
 } from '../../metadata/index.ts';
-import type { Acl, MetadataImage, ScramCredential } from '../../metadata/index.ts';
-import { done } from '../commands/command.ts';
-import type { Answers, ItemResult } from '../commands/command.ts';
-import { permissionRemovals } from './decide-accounts.ts';
+import type { Acl, AclFilter, MetadataImage, ScramCredential, ScramMechanism } from '../../metadata/index.ts';
+import { credentialShape, permissionRemovals } from './decide-accounts.ts';
 import { decideItems, refused, SECURITY_ENTRIES_MAX } from '../commands/decide-items.ts';
 import type { Decision } from '../commands/decision.ts';
-import type { AlterUsers, CreateAcls, DeleteAcls, UserChange } from './security-command.ts';
+import type { AdminEntry, Fields } from '../commands/entry.ts';
+import { done } from '../commands/refusal.ts';
+import type { ItemResult } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
 /** Filters times ACLs in one request: bounds the time that the controller spends on it. */
 const COMPARISONS_MAX = 10_000_000;
 
-export function decideCreateAcls(image: MetadataImage, command: CreateAcls): Decision<Answers['create-acls']> {
+export interface CreateAcls {
+  readonly kind: 'create-acls';
+  readonly acls: readonly Acl[];
+}
+
+function aclFields(): Fields<Acl> {
+  return {
+    resourceType: is.oneOf(...RESOURCE_TYPES),
+    name: is.text,
+    pattern: is.oneOf(...PATTERN_TYPES),
+    principal: is.text,
+    host: is.text,
+    operation: is.oneOf(...ACL_OPERATIONS),
+    permission: is.oneOf(...PERMISSIONS),
+  };
+}
+
+export const CREATE_ACLS: AdminEntry<CreateAcls, readonly ItemResult[]> = {
+  sender: 'admin',
+  fields: () => ({ acls: is.list(is.object(aclFields())) }),
+  decide: decideCreateAcls,
+};
+
+export function decideCreateAcls(image: MetadataImage, command: CreateAcls): Decision<readonly ItemResult[]> {
   const { acls } = image.security;
   return decideItems(image, command.acls, (acl, records) => {
     const invalid = invalidAcl(acl);
@@ -33,8 +62,28 @@ export function decideCreateAcls(image: MetadataImage, command: CreateAcls): Dec
   });
 }
 
+export interface DeleteAcls {
+  readonly kind: 'delete-acls';
+  readonly filters: readonly AclFilter[];
+}
+
+/** Per filter: the ACLs that it deleted. */
+type DeleteAclsAnswer = readonly ItemResult<readonly Acl[]>[];
+
+export const DELETE_ACLS: AdminEntry<DeleteAcls, DeleteAclsAnswer> = {
+  sender: 'admin',
+  fields() {
+    const aclFilter = is.object({
+      ...Object.fromEntries(Object.entries(aclFields()).map(([field, shape]) => [field, is.nullable(shape)])),
+      pattern: is.nullable(is.oneOf(...PATTERN_TYPES, 'match')),
+    });
+    return { filters: is.list(aclFilter) };
+  },
+  decide: decideDeleteAcls,
+};
+
 /** An ACL that matches several filters is reported under the first. */
-export function decideDeleteAcls(image: MetadataImage, { filters }: DeleteAcls): Decision<Answers['delete-acls']> {
+export function decideDeleteAcls(image: MetadataImage, { filters }: DeleteAcls): Decision<DeleteAclsAnswer> {
   const acls = [...image.security.acls.values()];
   const filtersMax = Math.floor(COMPARISONS_MAX / acls.length);
   const removed = new Set<Acl>();
@@ -50,7 +99,32 @@ export function decideDeleteAcls(image: MetadataImage, { filters }: DeleteAcls):
   });
 }
 
-export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Decision<Answers['alter-users']> {
+export interface UserChange {
+  readonly name: string;
+  readonly set: readonly ScramCredential[];
+  readonly remove: readonly ScramMechanism[];
+}
+
+/** It carries derived keys, never passwords. */
+export interface AlterUsers {
+  readonly kind: 'alter-users';
+  readonly users: readonly UserChange[];
+  /** Creates each user at most once in the life of the cluster, and never replaces one. */
+  readonly bootstrap: boolean;
+}
+
+export const ALTER_USERS: AdminEntry<AlterUsers, readonly ItemResult[]> = {
+  sender: 'admin',
+  fields: () => ({
+    users: is.list(
+      is.object({ name: is.text, set: is.list(credentialShape()), remove: is.list(is.oneOf(...SCRAM_MECHANISMS)) }),
+    ),
+    bootstrap: is.flag,
+  }),
+  decide: decideAlterUsers,
+};
+
+export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Decision<readonly ItemResult[]> {
   const { users, accounts, bootstrapped } = image.security;
   const decision = decideItems(image, command.users, (change, records) => {
     const { name, set, remove } = change;

@@ -5,19 +5,31 @@ import { HASH_BYTES } from '../../../platform/ports/index.ts';
 import {
   aclKey,
   aclsOfPermission,
+  grantedAcls,
+  HASH_ALGORITHMS,
   HASH_SALT_BYTES,
   hasUser,
-  permissionKey,
-  SECURITY_NAME_MAX,
-  grantedAcls,
   ownerOfAcl,
+  permissionKey,
+  SCRAM_MECHANISMS,
+  SECURITY_NAME_MAX,
 } from '../../metadata/index.ts';
-import type { MetadataImage, MetadataRecord, SecurityImage, VhostPermission } from '../../metadata/index.ts';
-import { done } from '../commands/command.ts';
-import type { Answers, ItemResult } from '../commands/command.ts';
+import type {
+  MetadataImage,
+  MetadataRecord,
+  PasswordHash,
+  PermissionPatterns,
+  ScramCredential,
+  SecurityImage,
+  VhostPermission,
+} from '../../metadata/index.ts';
 import { refused, SECURITY_ENTRIES_MAX } from '../commands/decide-items.ts';
 import type { Decision } from '../commands/decision.ts';
-import type { AccountChange, ChangeAccounts, PutUser, SetPermission } from './security-command.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import { done } from '../commands/refusal.ts';
+import type { ItemResult } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
+import type { Shape } from '../commands/shapes.ts';
 
 type Owner = Pick<VhostPermission, 'user' | 'vhost'>;
 
@@ -53,11 +65,70 @@ function invalidUser({ tags, passwordHash }: PutUser): string | null {
     : `password_hash must be the base64 of ${expected} bytes for ${algorithm}`;
 }
 
+/** Creates or replaces a user. */
+export interface PutUser {
+  readonly kind: 'put-user';
+  readonly user: string;
+  readonly tags: readonly string[];
+  readonly passwordHash: PasswordHash | null;
+  /** Null keeps the current ones. */
+  readonly credentials: readonly ScramCredential[] | null;
+  /** Leaves an existing user as it is. */
+  readonly ifMissing: boolean;
+}
+
+/** Replaces the user's ACLs on the virtual host. Null removes them. */
+export interface SetPermission {
+  readonly kind: 'set-permission';
+  readonly user: string;
+  readonly vhost: string;
+  readonly patterns: PermissionPatterns | null;
+}
+
+export type AccountChange = PutUser | SetPermission | { readonly kind: 'delete-user'; readonly user: string };
+
+/** The changes must not depend on each other: all are judged against the same image. */
+export interface ChangeAccounts {
+  readonly kind: 'change-accounts';
+  readonly changes: readonly AccountChange[];
+}
+
+export function credentialShape(): Shape {
+  const mechanism = is.oneOf(...SCRAM_MECHANISMS);
+  return is.object({ mechanism, iterations: is.whole, salt: is.text, storedKey: is.name, serverKey: is.name });
+}
+
+/** Whether each user or permission existed before. Changes beyond the end of the list did not fit, and must be sent again. */
+type ChangeAccountsAnswer = readonly ItemResult<boolean>[];
+
+export const CHANGE_ACCOUNTS: AdminEntry<ChangeAccounts, ChangeAccountsAnswer> = {
+  sender: 'admin',
+  fields() {
+    const accountChange = is.union<AccountChange>({
+      'put-user': is.object({
+        user: is.text,
+        tags: is.list(is.text),
+        passwordHash: is.nullable(is.object({ algorithm: is.oneOf(...HASH_ALGORITHMS), saltedHash: is.text })),
+        credentials: is.nullable(is.list(credentialShape())),
+        ifMissing: is.flag,
+      }),
+      'delete-user': is.object({ user: is.text }),
+      'set-permission': is.object({
+        user: is.text,
+        vhost: is.text,
+        patterns: is.nullable(is.object({ configure: is.text, write: is.text, read: is.text })),
+      }),
+    });
+    return { changes: is.list(accountChange) };
+  },
+  decide: decideChangeAccounts,
+};
+
 /** Decides at least the first change. Near a limit it decides only that one, because the checks do not count the others. */
 export function decideChangeAccounts(
   image: MetadataImage,
   { changes }: ChangeAccounts,
-): Decision<Answers['change-accounts']> {
+): Decision<ChangeAccountsAnswer> {
   const { users, accounts, acls, permissions } = image.security;
   const room = SECURITY_ENTRIES_MAX - Math.max(users.size, accounts.size, acls.size, permissions.size);
   const [records, answer]: [MetadataRecord[], ItemResult<boolean>[]] = [[], []];

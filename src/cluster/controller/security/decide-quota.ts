@@ -1,13 +1,38 @@
 /** Validates changes of client quotas and turns them into metadata records. */
-import { QUOTA_NAMES, quotaKey, SECURITY_NAME_MAX } from '../../metadata/index.ts';
+import { QUOTA_ENTITY_TYPES, QUOTA_NAMES, quotaKey, SECURITY_NAME_MAX } from '../../metadata/index.ts';
 import type { MetadataImage, QuotaEntity } from '../../metadata/index.ts';
-import { done } from '../commands/command.ts';
-import type { Answers } from '../commands/command.ts';
 import { decideItems, refused, SECURITY_ENTRIES_MAX } from '../commands/decide-items.ts';
 import type { Decision } from '../commands/decision.ts';
-import type { AlterQuotas, QuotaChange } from './security-command.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import { done } from '../commands/refusal.ts';
+import type { ItemResult } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
-export function decideAlterQuotas(image: MetadataImage, command: AlterQuotas): Decision<Answers['alter-quotas']> {
+export interface QuotaChange {
+  readonly entity: QuotaEntity;
+  /** A null value removes the key. */
+  readonly changes: readonly { readonly key: string; readonly value: number | null }[];
+}
+
+export interface AlterQuotas {
+  readonly kind: 'alter-quotas';
+  readonly entries: readonly QuotaChange[];
+  readonly validateOnly: boolean;
+}
+
+export const ALTER_QUOTAS: AdminEntry<AlterQuotas, readonly ItemResult[]> = {
+  sender: 'admin',
+  fields() {
+    const quotaChange = is.object({
+      entity: is.list(is.object({ type: is.oneOf(...QUOTA_ENTITY_TYPES), name: is.nullable(is.text) })),
+      changes: is.list(is.object({ key: is.text, value: is.nullable(is.numeric) })),
+    });
+    return { entries: is.list(quotaChange), validateOnly: is.flag };
+  },
+  decide: decideAlterQuotas,
+};
+
+export function decideAlterQuotas(image: MetadataImage, command: AlterQuotas): Decision<readonly ItemResult[]> {
   const { quotas } = image.security;
   const seen = new Set<string>();
   return decideItems(image, command.entries, (entry, records) => {

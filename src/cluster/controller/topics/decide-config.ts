@@ -5,6 +5,7 @@
  * now have enough in sync (the high watermark may move without the ELR from here on), and allowing unclean elections
  * elects where nobody could lead.
  */
+import type { NodeId } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   alteredConfigs,
@@ -29,14 +30,14 @@ import {
 } from '../../metadata/index.ts';
 import type { ConfigDefinition, MetadataImage, ConfigScope, MetadataRecord, Topic } from '../../metadata/index.ts';
 import { AUTOPILOT_LEVEL_MESSAGE } from '../autopilot/decide-autopilot.ts';
-import { done } from '../commands/command.ts';
-import type { AlterConfigs, Answers, ConfigChange, ConfigResource, ItemResult } from '../commands/command.ts';
 import { configChanges, layeredChanges } from './config-changes.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
+import type { AdminEntry } from '../commands/entry.ts';
 import { factsOf, partitionChange } from '../elections/partition-change.ts';
-import { refusal } from '../commands/refusal.ts';
+import { done, refusal } from '../commands/refusal.ts';
 import { refuseRepeated, repeated } from '../commands/repeated.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
 type ResourceChange = AlterConfigs['resources'][number];
 
@@ -49,11 +50,60 @@ interface Target {
   readonly invalid: (key: string, value: string) => string | null;
 }
 
+/** A config resource as Kafka names it. A broker resource with node null is the cluster-wide default. */
+export type ConfigResource =
+  | { readonly kind: 'topic'; readonly name: string }
+  | { readonly kind: 'broker'; readonly node: NodeId | null }
+  | { readonly kind: 'group'; readonly groupId: string };
+
+export interface ConfigChange {
+  readonly key: string;
+  readonly operation: 'set' | 'delete' | 'append' | 'subtract';
+  /** Null only with `delete`. */
+  readonly value: string | null;
+}
+
+export interface AlterConfigs {
+  readonly kind: 'alter-configs';
+  readonly resources: readonly {
+    readonly resource: ConfigResource;
+    /** True: what is not named is removed (Kafka's AlterConfigs); only `set` then. */
+    readonly replaceAll: boolean;
+    readonly changes: readonly ConfigChange[];
+  }[];
+  readonly validateOnly: boolean;
+}
+
+export const ALTER_CONFIGS: AdminEntry<AlterConfigs, readonly ItemResult[]> = {
+  sender: 'admin',
+  fields: () => ({
+    resources: is.list(
+      is.object({
+        resource: is.union<ConfigResource>({
+          topic: is.object({ name: is.text }),
+          broker: is.object({ node: is.nullable(is.natural) }),
+          group: is.object({ groupId: is.text }),
+        }),
+        replaceAll: is.flag,
+        changes: is.list(
+          is.object({
+            key: is.text,
+            operation: is.oneOf('set', 'delete', 'append', 'subtract'),
+            value: is.nullable(is.text),
+          }),
+        ),
+      }),
+    ),
+    validateOnly: is.flag,
+  }),
+  decide: decideAlterConfigs,
+};
+
 export function decideAlterConfigs(
   image: MetadataImage,
   command: AlterConfigs,
   context: DecisionContext,
-): Decision<Answers['alter-configs']> {
+): Decision<readonly ItemResult[]> {
   const records: MetadataRecord[] = [];
   const twice = repeated(command.resources.map(({ resource }) => describeResource(resource)));
   const answer = command.resources.map((change): ItemResult => {

@@ -1,7 +1,7 @@
 /** Decisions about importing topics: whether one may be created, and finishing an import (docs/internals/import.md). */
 import { term } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { isQuorumTopic, isSameOwner, isUncheckedIsr, replicationFactorOf } from '../../metadata/index.ts';
+import { IMPORT_KINDS, isQuorumTopic, isSameOwner, isUncheckedIsr, replicationFactorOf } from '../../metadata/index.ts';
 import type {
   ImportOwner,
   MetadataImage,
@@ -11,9 +11,12 @@ import type {
   Topic,
 } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
+import type { AdminEntry } from '../commands/entry.ts';
 import { unchanged } from '../elections/partition-change.ts';
 import { refusal } from '../commands/refusal.ts';
 import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
+import type { Shape } from '../commands/shapes.ts';
 
 export interface TopicImport {
   readonly owner: ImportOwner;
@@ -32,6 +35,14 @@ export interface FinishImport {
   /** The topics that the sender has filled. Every run of a restore has the same owner, but a recreated topic has a new id. */
   readonly topicIds: readonly string[];
 }
+
+export const importOwner = (): Shape => is.object({ kind: is.oneOf(...IMPORT_KINDS), name: is.text });
+
+export const FINISH_IMPORT: AdminEntry<FinishImport, ItemResult<readonly string[]>> = {
+  sender: 'admin',
+  fields: () => ({ owner: importOwner(), topicIds: is.list(is.text) }),
+  decide: decideFinishImport,
+};
 
 const OWNER_NAME = /^[\w.:-]{1,249}$/;
 const TOPIC_ID = /^[\w-]{21}[AQgw]$/;

@@ -21,15 +21,14 @@ import type {
   MirrorSettings,
   Topic,
 } from '../../metadata/index.ts';
-import { done } from '../commands/command.ts';
-import type { Answers } from '../commands/command.ts';
 import { configChanges } from './config-changes.ts';
 import { finishImportRecords } from './decide-import.ts';
 import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics } from './decide-topic.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
-import type { ChangeMirror, CopyEnds, MirrorChange, SourceTopic } from './mirror-command.ts';
-import { refusal } from '../commands/refusal.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import { done, refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
 
 type Records = readonly MetadataRecord[];
 
@@ -42,11 +41,132 @@ const NO_COPY: MirroredTopic = {
   failure: null,
 };
 
+/** A source topic as discovery found it. */
+export interface SourceTopic {
+  readonly id: string;
+  /** The log start of each partition. */
+  readonly starts: readonly number[];
+  readonly configs: readonly { readonly key: string; readonly value: string }[];
+  /** Wall time. */
+  readonly seenAt: number;
+}
+
+/** See `MirroredTopic.promotedAt`. */
+export interface CopyEnds {
+  readonly topicId: string;
+  readonly stableEnds: readonly number[];
+  readonly ends: readonly number[];
+}
+
+/** A change with a `version` is refused if the mirror has another. */
+export type MirrorChange =
+  | { readonly kind: 'create' | 'update'; readonly settings: MirrorSettings }
+  | { readonly kind: 'pause' | 'resume' | 'promote' | 'force-promote' | 'delete' | 'delete-with-topics' }
+  | {
+      readonly kind: 'advance';
+      readonly version: number;
+      readonly phase: 'catching-up' | 'confirming' | 'promoted';
+      readonly copies?: readonly CopyEnds[];
+    }
+  /** Moves a partition's start past offsets that the source has deleted. */
+  | {
+      readonly kind: 'topic-skip';
+      readonly version: number;
+      readonly topicId: string;
+      readonly partition: number;
+      readonly from: number;
+      readonly to: number;
+    }
+  /** Addresses that the source advertises now. Feature level 7. */
+  | { readonly kind: 'source-brokers'; readonly version: number; readonly addresses: readonly string[] }
+  | { readonly kind: 'topic-caught-up'; readonly version: number; readonly topicId: string }
+  /** Creates the copy, or gives it the source's partitions and configs. */
+  | { readonly kind: 'sync-topic'; readonly version: number; readonly topic: string; readonly source: SourceTopic }
+  /** Null forgets a topic that has no copy. */
+  | {
+      readonly kind: 'topic-problem';
+      readonly version: number;
+      readonly topic: string;
+      readonly problem: string | null;
+    }
+  | { readonly kind: 'topic-safe'; readonly version: number; readonly topicId: string; readonly safeUntil: number }
+  | { readonly kind: 'topic-failure'; readonly version: number; readonly topicId: string; readonly failure: string };
+
+export interface ChangeMirror {
+  readonly kind: 'change-mirror';
+  readonly name: string;
+  readonly change: MirrorChange;
+}
+
+/** The metadata shows the change once it has reached `end`. */
+type MirrorAnswer = ItemResult<{ readonly end: number }>;
+
+export const CHANGE_MIRROR: AdminEntry<ChangeMirror, MirrorAnswer> = {
+  sender: 'admin',
+  fields() {
+    const mirrorSettings = is.object({
+      settings: is.object({
+        bootstrap: is.list(is.name),
+        sourceClusterId: is.name,
+        topicPattern: is.name,
+        excludePattern: is.nullable(is.name),
+        groupPattern: is.text,
+        ignoreConfigs: is.list(is.text),
+        replicationFactor: is.nullable(is.natural),
+        sasl: is.nullable(is.object({ mechanism: is.name, user: is.name, password: is.text })),
+        secret: is.optional(is.name),
+        tls: is.nullable(is.object({ ca: is.text, cert: is.text, privateKey: is.text })),
+      }),
+    });
+    const mirrorChange = is.union<MirrorChange>({
+      create: mirrorSettings,
+      update: mirrorSettings,
+      pause: is.table,
+      resume: is.table,
+      promote: is.table,
+      'force-promote': is.table,
+      delete: is.table,
+      'delete-with-topics': is.table,
+      advance: is.object({
+        version: is.natural,
+        phase: is.oneOf('catching-up', 'confirming', 'promoted'),
+        copies: is.optional(
+          is.list(is.object({ topicId: is.name, stableEnds: is.list(is.whole), ends: is.list(is.whole) })),
+        ),
+      }),
+      'topic-skip': is.object({
+        version: is.natural,
+        topicId: is.name,
+        partition: is.natural,
+        from: is.natural,
+        to: is.natural,
+      }),
+      'source-brokers': is.object({ version: is.natural, addresses: is.list(is.name) }),
+      'topic-caught-up': is.object({ version: is.natural, topicId: is.name }),
+      'sync-topic': is.object({
+        version: is.natural,
+        topic: is.name,
+        source: is.object({
+          id: is.name,
+          starts: is.list(is.natural),
+          configs: is.list(is.object({ key: is.text, value: is.text })),
+          seenAt: is.natural,
+        }),
+      }),
+      'topic-safe': is.object({ version: is.natural, topicId: is.name, safeUntil: is.natural }),
+      'topic-problem': is.object({ version: is.natural, topic: is.name, problem: is.nullable(is.name) }),
+      'topic-failure': is.object({ version: is.natural, topicId: is.name, failure: is.name }),
+    });
+    return { name: is.text, change: mirrorChange };
+  },
+  decide: decideMirror,
+};
+
 export function decideMirror(
   image: MetadataImage,
   command: ChangeMirror,
   context: DecisionContext,
-): Decision<Answers['change-mirror']> {
+): Decision<MirrorAnswer> {
   const records = recordsOf(image, command, context);
   if ('reason' in records) return { records: [], answer: { kind: 'refused', refusal: records } };
   return { records, answer: done({ end: image.end + records.length }) };

@@ -7,7 +7,9 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import {
   applySchemaChange,
+  COMPATIBILITY_LEVELS,
   contextOf,
+  CONTRACT_SETTINGS,
   contractBytes,
   effectiveSettings,
   findReferenced,
@@ -16,6 +18,8 @@ import {
   isContext,
   referrersOf,
   REGISTRY_BYTES_MAX,
+  REGISTRY_MODES,
+  SCHEMA_TYPES,
   schemaBytes,
   schemaKey,
   schemaOf,
@@ -33,6 +37,9 @@ import type {
   SubjectVersion,
 } from '../../metadata/schemas/index.ts';
 import type { Decision } from '../commands/decision.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import * as is from '../commands/shapes.ts';
+import type { Shape } from '../commands/shapes.ts';
 
 /** Records and clients hold ids and versions as signed 32-bit numbers. */
 export const SCHEMA_NUMBER_MAX = 2 ** 31 - 1;
@@ -127,6 +134,48 @@ export function schemaLevelRefusal(
     operation.schema.references.some((each) => findReferenced(schemas, operation.subject, each) === undefined);
   return dangles ? needsLevel4('references to missing versions') : null;
 }
+
+export const CHANGE_SCHEMAS: AdminEntry<ChangeSchemas, SchemaAnswer> = {
+  sender: 'admin',
+  fields() {
+    const setting = (shape: Shape): Shape => is.optional(is.nullable(shape));
+    const schemaOperation = is.union<SchemaOperation>({
+      read: is.object({}),
+      register: is.object({
+        subject: is.name,
+        schema: is.object({
+          type: is.oneOf(...SCHEMA_TYPES),
+          text: is.text,
+          references: is.list(is.object({ name: is.name, subject: is.name, version: is.natural })),
+          metadata: is.text,
+          fingerprint: is.name,
+          normalizedFingerprint: is.name,
+          guid: is.name,
+          context: is.optional(is.name),
+          ruleSet: is.optional(is.name),
+        }),
+        basis: is.text,
+        id: is.nullable(is.natural),
+        version: is.nullable(is.natural),
+        deleted: is.flag,
+      }),
+      delete: is.object({ subject: is.name, version: is.nullable(is.natural), permanent: is.flag }),
+      configure: is.object({
+        subject: is.text,
+        settings: is.object({
+          compatibility: setting(is.oneOf(...COMPATIBILITY_LEVELS)),
+          normalize: setting(is.flag),
+          mode: setting(is.oneOf(...REGISTRY_MODES)),
+          ...Object.fromEntries(CONTRACT_SETTINGS.map((key) => [key, setting(is.name)])),
+        }),
+        force: is.flag,
+        maxId: setting(is.natural),
+      }),
+    });
+    return { operation: schemaOperation };
+  },
+  decide: decideSchemas,
+};
 
 export function decideSchemas(image: MetadataImage, { operation }: ChangeSchemas): Decision<SchemaAnswer> {
   const { schemas } = image;

@@ -5,12 +5,15 @@ import {
   invalidConfigValue,
   queueMode,
   SUBSCRIPTION_CONFIGS,
+  SUBSCRIPTION_STARTS,
   SUBSCRIPTIONS_PER_TOPIC_MAX,
   subscriptionsOf,
   tidyConfigValue,
 } from '../../metadata/index.ts';
 import type { MetadataImage, SubscriptionStart, Topic, TopicSubscription } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import * as is from '../commands/shapes.ts';
 
 export interface ChangeSubscription {
   readonly kind: 'change-subscription';
@@ -39,6 +42,21 @@ const refused = (code: SubscriptionRefusal['code'], message: string): Subscripti
   code,
   message,
 });
+
+export const CHANGE_SUBSCRIPTION: AdminEntry<ChangeSubscription, SubscriptionAnswer> = {
+  sender: 'admin',
+  fields: () => ({
+    topicId: is.name,
+    group: is.text,
+    change: is.nullable(
+      is.object({
+        start: is.oneOf(...SUBSCRIPTION_STARTS),
+        configs: is.list(is.object({ key: is.text, value: is.nullable(is.text) })),
+      }),
+    ),
+  }),
+  decide: decideSubscription,
+};
 
 export function decideSubscription(image: MetadataImage, command: ChangeSubscription): Decision<SubscriptionAnswer> {
   const { topicId, group, change } = command;

@@ -4,7 +4,7 @@
  * Tools match on phrases of Kafka's error messages, such as "already exists". Keep them when rewording.
  */
 import { nodeId } from '../../../../raft/index.ts';
-import type { Random } from '../../../../raft/index.ts';
+import type { NodeId, Random } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   brokerConfig,
@@ -32,25 +32,25 @@ import {
   topicReplicationFactor,
   withIdBase,
 } from '../../metadata/index.ts';
-import type { MetadataImage, Replication, Topic, MetadataRecord, TopicPlacement } from '../../metadata/index.ts';
+import type {
+  ImportOwner,
+  MetadataImage,
+  MetadataRecord,
+  Replication,
+  Topic,
+  TopicPlacement,
+} from '../../metadata/index.ts';
 import { isStreamTopic } from '../../metadata/routing/index.ts';
 import { placementRecords, withPins } from '../autopilot/decide-autopilot.ts';
-import { done } from '../commands/command.ts';
-import type {
-  Answers,
-  CreatePartitions,
-  CreateTopics,
-  CreatedTopic,
-  DeleteTopics,
-  ItemResult,
-  NewTopic,
-  TopicRef,
-} from '../commands/command.ts';
-import { refuseImport } from './decide-import.ts';
+import { importOwner, refuseImport } from './decide-import.ts';
+import type { TopicImport } from './decide-import.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
-import { refusal } from '../commands/refusal.ts';
+import type { AdminEntry } from '../commands/entry.ts';
+import { done, refusal } from '../commands/refusal.ts';
 import { refuseRepeated, repeated } from '../commands/repeated.ts';
-import type { Refusal } from '../commands/refusal.ts';
+import type { ItemResult, Refusal } from '../commands/refusal.ts';
+import * as is from '../commands/shapes.ts';
+import type { Shape } from '../commands/shapes.ts';
 import { addLoad, invalidAssignments, partitionCreated, place } from '../placement/topic-placement.ts';
 import type { Assignments, Load } from '../placement/topic-placement.ts';
 import type { TopicTotals } from './topic-totals.ts';
@@ -68,11 +68,72 @@ interface Progress {
   partitionsLeft: number;
 }
 
+export interface NewTopic {
+  readonly name: string;
+  /** Null: the default (-1 on the wire), or given by `assignments`. */
+  readonly partitions: number | null;
+  readonly replicationFactor: number | null;
+  /** Replicas of partition 0, 1, …, in order of preference; null: placed by the controller. */
+  readonly assignments: readonly (readonly NodeId[])[] | null;
+  readonly configs: readonly { readonly key: string; readonly value: string }[];
+  readonly internal: boolean;
+  readonly importing?: TopicImport;
+  /** Starts the topic's id, so that a sender that has to repeat its request can recognize the topic. Older controllers ignore it. */
+  readonly idPrefix?: string;
+}
+
+export interface CreateTopics {
+  readonly kind: 'create-topics';
+  readonly topics: readonly NewTopic[];
+  readonly validateOnly: boolean;
+}
+
+export interface CreatedTopic {
+  readonly topicId: string;
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  /** Those that were asked for, as they are kept. */
+  readonly configs: NewTopic['configs'];
+}
+
+const assignments = (): Shape => is.nullable(is.list(is.list(is.natural)));
+const idPrefix: Shape = (value, path) =>
+  typeof value === 'string' && /^\w[\w-]{5}$/.test(value)
+    ? null
+    : `${path} must be the first 6 characters of a topic id`;
+
+export const CREATE_TOPICS: AdminEntry<CreateTopics, readonly ItemResult<CreatedTopic>[]> = {
+  sender: 'admin',
+  fields: () => ({
+    topics: is.list(
+      is.object({
+        name: is.text,
+        partitions: is.nullable(is.whole),
+        replicationFactor: is.nullable(is.whole),
+        assignments: assignments(),
+        configs: is.list(is.object({ key: is.text, value: is.text })),
+        internal: is.flag,
+        idPrefix: is.optional(idPrefix),
+        importing: is.optional(
+          is.object({
+            owner: importOwner(),
+            topicId: is.optional(is.text),
+            termAbove: is.optional(is.whole),
+            pinned: is.optional(is.list(is.object({ partition: is.whole, replicas: is.list(is.whole) }))),
+          }),
+        ),
+      }),
+    ),
+    validateOnly: is.flag,
+  }),
+  decide: decideCreateTopics,
+};
+
 export function decideCreateTopics(
   image: MetadataImage,
   command: CreateTopics,
   context: DecisionContext,
-): Decision<Answers['create-topics']> {
+): Decision<readonly ItemResult<CreatedTopic>[]> {
   const totals = context.totals.at(image);
   const progress: Progress = {
     records: [],
@@ -343,12 +404,35 @@ export function delayTopicOf(image: MetadataImage, name: string): Topic | null {
   return delays?.internal === true ? delays : null;
 }
 
-export function decideDeleteTopics(image: MetadataImage, command: DeleteTopics): Decision<Answers['delete-topics']> {
+export type TopicRef = { readonly kind: 'name'; readonly name: string } | { readonly kind: 'id'; readonly id: string };
+
+export interface DeleteTopics {
+  readonly kind: 'delete-topics';
+  readonly topics: readonly TopicRef[];
+}
+
+export interface DeletedTopic {
+  readonly topicId: string;
+  readonly name: string;
+}
+
+export const DELETE_TOPICS: AdminEntry<DeleteTopics, readonly ItemResult<DeletedTopic>[]> = {
+  sender: 'admin',
+  fields: () => ({
+    topics: is.list(is.union<TopicRef>({ name: is.object({ name: is.text }), id: is.object({ id: is.text }) })),
+  }),
+  decide: decideDeleteTopics,
+};
+
+export function decideDeleteTopics(
+  image: MetadataImage,
+  command: DeleteTopics,
+): Decision<readonly ItemResult<DeletedTopic>[]> {
   const records: MetadataRecord[] = [];
   const find = (ref: TopicRef): Topic | undefined =>
     ref.kind === 'id' ? image.topicsById.get(ref.id) : image.topicsByName.get(ref.name);
   const twice = repeated(command.topics.flatMap((ref) => find(ref)?.id ?? []));
-  const answer = command.topics.map((ref): Answers['delete-topics'][number] => {
+  const answer = command.topics.map((ref): ItemResult<DeletedTopic> => {
     const topic = find(ref);
     if (topic === undefined) return { kind: 'refused', refusal: unknownTopic(ref) };
     if (twice.has(topic.id)) return { kind: 'refused', refusal: refuseRepeated(`topic ${topic.name}`) };
@@ -369,11 +453,41 @@ function unknownTopic(ref: TopicRef): Refusal {
   return refusal('unknown-topic', `Topic '${ref.name}' does not exist.`);
 }
 
+export interface CreatePartitions {
+  readonly kind: 'create-partitions';
+  readonly topics: readonly {
+    readonly name: string;
+    /** The new total. */
+    readonly count: number;
+    /** Replicas of each added partition; null: placed by the controller. */
+    readonly assignments: readonly (readonly NodeId[])[] | null;
+    /** Only its owner may add partitions to an importing topic. */
+    readonly importOwner?: ImportOwner;
+  }[];
+  readonly validateOnly: boolean;
+}
+
+export const CREATE_PARTITIONS: AdminEntry<CreatePartitions, readonly ItemResult[]> = {
+  sender: 'admin',
+  fields: () => ({
+    topics: is.list(
+      is.object({
+        name: is.text,
+        count: is.whole,
+        assignments: assignments(),
+        importOwner: is.optional(importOwner()),
+      }),
+    ),
+    validateOnly: is.flag,
+  }),
+  decide: decideCreatePartitions,
+};
+
 export function decideCreatePartitions(
   image: MetadataImage,
   command: CreatePartitions,
   context: DecisionContext,
-): Decision<Answers['create-partitions']> {
+): Decision<readonly ItemResult[]> {
   const records: MetadataRecord[] = [];
   const progress = { load: context.totals.at(image).load(), partitionsLeft: context.defaults.partitionsPerCommandMax };
   const twice = repeated(command.topics.map(({ name }) => name));
