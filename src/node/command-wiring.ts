@@ -1,0 +1,69 @@
+/** Builds the controller, and the way from this node to whichever node is the controller. */
+import { millis, present } from '../../raft/index.ts';
+import type { Millis, NodeId } from '../../raft/index.ts';
+import { Controller, ControllerClient } from '../cluster/controller/index.ts';
+import type { BrokerLife, CommandPort } from '../cluster/controller/index.ts';
+import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
+import { checkingNodes, emptyImage } from '../cluster/metadata/index.ts';
+import { CLIENT_SETTINGS, REQUEST_TIMEOUT } from '../partition/index.ts';
+import { contactOf, controllerSettings, suspectOf } from './controller-wiring.ts';
+import type { NodeParts } from './node-parts.ts';
+
+export function makeController(parts: NodeParts): Controller {
+  const { config, ports, incarnation } = parts.options;
+  return new Controller(
+    {
+      self: config.node,
+      log: {
+        append: (term, records) => group(parts).append(term, records),
+        hearsMajority: () => group(parts).hearsMajority(),
+        confirm: (term) => group(parts).confirm(term),
+      },
+      clock: ports.clock,
+      random: ports.random.fork('controller'),
+      sink: ports.log,
+      rpc: parts.rpc,
+      contactOf: (node) => contactOf(parts.transport, node, { node: config.node, incarnation }, ports.clock.now()),
+      versions: parts.versions,
+      suspectOf: (node) => suspectOf(parts.transport, node),
+      knownController: () => parts.metadataLeader,
+      plannedRescue: () => parts.rescue.planned(),
+    },
+    controllerSettings(config),
+    emptyImage(),
+  );
+}
+
+function group(parts: NodeParts): MetadataGroup {
+  return present(parts.metadata, 'metadata group');
+}
+
+export function makeControllerClient(parts: NodeParts, self: BrokerLife): ControllerClient {
+  const { rpc, controller } = parts;
+  const knownController = (): NodeId | null => parts.metadataLeader;
+  return new ControllerClient(
+    { self, clock: parts.options.ports.clock, rpc, controller, knownController },
+    { ...CLIENT_SETTINGS, requestTimeout: millis(REQUEST_TIMEOUT + rpc.allowanceMs) },
+  );
+}
+
+export function commandPort(parts: NodeParts): CommandPort {
+  const direct: CommandPort = {
+    submit: (command, timeout) =>
+      parts.client.ask(command, timeout, command.kind === 'allocate-producer-ids' ? 'repeatable' : 'once'),
+  };
+  return {
+    submit: (command, timeout) =>
+      command.kind === 'elect-leaders' && command.election === 'unclean'
+        ? waitForChecks(parts, timeout).then((left) => direct.submit(command, left))
+        : parts.queues.forwardingWait.submit(direct, command, timeout),
+  };
+}
+
+/** The controller elects no unchecked log uncleanly. Resolves to what is left of `timeout`. */
+async function waitForChecks(parts: NodeParts, timeout: Millis): Promise<Millis> {
+  const { clock } = parts.options.ports;
+  const deadline = clock.now() + timeout;
+  await parts.untilApplied((image) => checkingNodes(image).length === 0, timeout * 0.75);
+  return millis(Math.max(deadline - clock.now(), timeout / 4));
+}

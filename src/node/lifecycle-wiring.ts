@@ -1,0 +1,73 @@
+/** Connects the broker's registration, heartbeats and health to the node's serving state. */
+import { millis } from '../../raft/index.ts';
+import { SMALL_WRITE_BYTES } from '../../storage/index.ts';
+import { BrokerLifecycle } from '../cluster/controller/index.ts';
+import type { BrokerLife, LifecycleState } from '../cluster/controller/index.ts';
+import { NodeServing } from '../cluster/serving/index.ts';
+import { isLowOnSpace, REQUEST_TIMEOUT } from '../partition/index.ts';
+import { registration } from './controller-wiring.ts';
+import type { NodeParts } from './node-parts.ts';
+
+/** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
+const EAGER_INTERVAL = millis(5);
+
+export function makeServing(parts: NodeParts, self: BrokerLife): NodeServing {
+  const { config, ports } = parts.options;
+  const onChange = (): void => {
+    parts.updateGate();
+    if (parts.serving.hasStarted && !parts.stopped) parts.options.onReady();
+  };
+  return new NodeServing(parts, { self, clock: ports.clock, sessionMs: config.timing.brokerSession, onChange });
+}
+
+export function makeLifecycle(parts: NodeParts): BrokerLifecycle {
+  const { config, ports, store, incarnation } = parts.options;
+  return new BrokerLifecycle(
+    {
+      registration: registration(config, store, incarnation),
+      client: parts.client,
+      clock: ports.clock,
+      sink: ports.log,
+      found: () => parts.found.replicas(),
+      persistIncarnation: (kind, life) => store.setIncarnation(kind, life),
+      image: () => parts.image(),
+      featureLevel: () => (parts.image().clusterId === null ? null : parts.image().featureLevel),
+      ready: () => parts.hosting.opening === 0 && !ports.clock.isProvisional,
+      hasUncheckedLogs: () => parts.found.hasUnchecked && (parts.hosting.unchecked > 0 || parts.failed.hasUnreported),
+      space: {
+        isLow: () => isLowOnSpace(store, parts.hosting),
+        isFull: () => store.status().isFull,
+        isAtFloor: () => !store.space.admits('decision', SMALL_WRITE_BYTES),
+        onLowNodes: (nodes, full, atFloor) => {
+          // A node that is low itself knows better how much each of its queues needs.
+          const sends = nodes.includes(config.node) ? [] : nodes;
+          parts.withoutSpace.note({ sends, copy: full, records: full, decision: atFloor }, ports.clock.now());
+          parts.lowOnSpace = nodes;
+          parts.quorums.handover.onLowSpace(nodes);
+        },
+      },
+      onState: (state) => onLifecycle(parts, state),
+      onInsecure: (message) => parts.options.onEnd({ kind: 'insecure', message }),
+    },
+    {
+      heartbeatInterval: millis(config.timing.brokerSession / 4),
+      eagerInterval: EAGER_INTERVAL,
+      requestTimeout: millis(REQUEST_TIMEOUT + parts.rpc.allowanceMs),
+    },
+  );
+}
+
+function onLifecycle(parts: NodeParts, state: LifecycleState): void {
+  parts.options.ports.log.log('info', 'broker state', { state });
+  parts.serving.onLifecycle();
+  if (state === 'serving') parts.discovery.stop();
+  if (state === 'serving') parts.scrub.start();
+  if (state === 'serving')
+    void Promise.all([parts.queueEngine.openIfPresent(), parts.operations.traces.openIfPresent()]);
+  if (state === 'superseded') parts.options.onEnd({ kind: 'superseded' });
+}
+
+export function onHealth(parts: NodeParts): void {
+  parts.updateGate();
+  if (parts.serving.admission.handsOver) parts.quorums.handover.giveWay();
+}

@@ -1,0 +1,147 @@
+/** Builds what hosts the partitions: their replicas, the quorum groups and the holds of backups. */
+import type { NodeId } from '../../raft/index.ts';
+import { Scheduler } from '../../storage/index.ts';
+import type { BrokerLife } from '../cluster/controller/index.ts';
+import { hasAbsentReplica } from '../cluster/metadata/index.ts';
+import {
+  Hosting,
+  dependsOn,
+  isLowOnSpace,
+  NodeBackups,
+  partitionSettings,
+  ProducerExchange,
+  QuorumGroups,
+} from '../partition/index.ts';
+import type { ReplicaSpec } from '../partition/index.ts';
+import { FeatureLevel } from '../platform/feature-level/index.ts';
+import { longNow } from '../platform/ports/index.ts';
+import { Replica } from '../replication/replica/index.ts';
+import { groupConfig } from './node-groups.ts';
+import type { NodeParts } from './node-parts.ts';
+
+export function makeHosting(parts: NodeParts): Hosting {
+  const { config, ports, store, incarnation } = parts.options;
+  const producers = new ProducerExchange({
+    store,
+    self: config.node,
+    clock: ports.clock,
+    rpc: parts.rpc,
+    image: () => parts.image(),
+    partition: (topicId, index) => parts.hosting.partition(topicId, index),
+  });
+  return new Hosting({
+    self: config.node,
+    incarnation,
+    store,
+    budget: Scheduler.of(ports.clock).replication,
+    deferral: { clock: ports.clock, sliceReplicas: config.thresholds?.assignmentSlice },
+    sink: ports.log,
+    hooks: {
+      wallNow: () => ports.clock.wallNow(),
+      pendingStepMs: () => ports.clock.pendingStepMs,
+      now: () => ports.clock.now(),
+      longNow: () => longNow(ports.clock),
+      sink: ports.log,
+      mayTakeMore: () => !parts.replicas.isBacklogged(),
+      inSession: () => parts.serving.hasSession,
+      onLeadership: (partition) => parts.coordinators.onLeadership(partition),
+      onProposeIsr: (partition, proposal) => {
+        const { topicId, index } = partition.id;
+        const { term, version, isr, expelled } = proposal;
+        const nodes = expelled.join(',');
+        if (nodes !== '') ports.log.log('error', 'replicas have lost committed records', { topicId, index, nodes });
+        void parts.client.proposeIsr({ topicId, partition: index, leaderTerm: term, version, isr, expelled });
+      },
+      onViolation: (partition, reason) => parts.failed.onViolation(partition, reason),
+      onQueuePartition: (partition) => parts.queueEngine.host(partition),
+      onPinned: (partition) => parts.forwarding.onPinned(partition),
+      featureLevel: () => parts.image().featureLevel,
+      producerPeers: (id) => producers.peersOf(id),
+      isHeld: (id) => parts.backups.holds.covers(id),
+      dependsOnLowNodes: (id) => dependsOnNodes(parts, id, parts.withoutSpace.latest.sends),
+      hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(parts.image(), topicId, index),
+      onQuorumLeader: (partition) => parts.requests.reportQuorumLeader(partition),
+    },
+    openLog: (group, directory, settings) => parts.found.open(group, directory, settings),
+    forgetLog: (group) => parts.found.forget(group),
+    settingsOf: (topic, image, index) =>
+      partitionSettings(image, topic, { flush: config.flush, ...config.topics }, config.node, index),
+    startReplica: (spec) => startReplica(parts, spec),
+    metadataTruncated: () => parts.metadata?.replica.hasQuarantined === true || parts.rescue.keepsUnknownLogs,
+    onOrphansGone: () => parts.rescue.onOrphansGone(),
+    stopReplica: (group) => parts.replicas.remove(group),
+    onRecovering: () => parts.failed.onChange(),
+  });
+}
+
+function startReplica(parts: NodeParts, spec: ReplicaSpec): Replica {
+  const { config, ports } = parts.options;
+  // No spreads: V8 would give each replica's options a hidden class of its own, and every access to them would miss its cache.
+  const started = new Replica({
+    config: groupConfig(config, spec.policy, parts.owner, spec.group),
+    group: spec.group,
+    log: spec.log,
+    recovered: spec.recovered,
+    clock: ports.clock,
+    transport: parts.transport,
+    turns: parts.turns,
+    throttle: parts.throttle,
+    sink: ports.log,
+    snapshots: null,
+    maySkip: (hole, from, followerStart) =>
+      parts.image().featureLevel >= FeatureLevel.V5 && parts.repairs.maySkip(spec.group, hole, from, followerStart),
+    lacksReplicas: (use) => dependsOnNodes(parts, spec.id, parts.withoutSpace.latest[use]),
+    // After two heartbeat intervals.
+    hasLeaderStopped: (use) =>
+      dependsOnNodes(
+        parts,
+        spec.id,
+        parts.withoutSpace.namedSince(use, ports.clock.now() - config.timing.brokerSession / 2),
+      ),
+    isNeeded: () => dependsOnNodes(parts, spec.id, [config.node]),
+    notify: spec.notify,
+    onDue: (due, replica) => parts.replicas.noteDue(due, replica),
+  });
+  parts.replicas.add(started);
+  const hasHoles = spec.log.integrity.holes.length > 0;
+  if (hasHoles) parts.repairs.onHoles(spec.group);
+  parts.scrub.onOpening(spec.group, hasHoles);
+  return started;
+}
+
+function dependsOnNodes(
+  parts: NodeParts,
+  { topicId, index }: ReplicaSpec['id'],
+  nodes: readonly NodeId[] | undefined,
+): boolean {
+  return nodes !== undefined && nodes.length > 0 && dependsOn(parts.image(), topicId, index, nodes);
+}
+
+export function makeQuorums(parts: NodeParts, self: BrokerLife): QuorumGroups {
+  const { hosting, rpc, transport } = parts;
+  const { clock, log: sink } = parts.options.ports;
+  return new QuorumGroups({
+    ...{ self, hosting, rpc, transport, clock, sink },
+    directory: parts.options.store.identity.directory,
+    client: parts.client,
+    waiters: parts.waiters,
+    image: () => parts.image(),
+    metadata: () => parts.metadata?.replica ?? null,
+  });
+}
+
+export function makeBackups(parts: NodeParts): NodeBackups {
+  const { config, ports, store, incarnation } = parts.options;
+  return new NodeBackups({
+    self: config.node,
+    incarnation,
+    ports,
+    rpc: parts.rpc,
+    hosting: parts.hosting,
+    replicas: parts.replicas,
+    commands: parts.commands(),
+    image: () => parts.image(),
+    untilApplied: (applied, timeoutMs) => parts.untilApplied(applied, timeoutMs),
+    isLowOnSpace: () => isLowOnSpace(store, parts.hosting),
+  });
+}

@@ -1,0 +1,95 @@
+/** Builds the layers of the queues: the engine, the service, routing and half messages. */
+import { memoryBudget } from '../config/index.ts';
+import type { ProducerIds } from '../protocols/kafka/handlers/index.ts';
+import { NodeQueueEngine } from '../queue/engine/index.ts';
+import { salvageEntries } from '../queue/forwarding/index.ts';
+import type { OperationContext } from '../queue/operations/index.ts';
+import { NodeHalfMessages } from '../queue/rocketmq/half/index.ts';
+import { NodeRouting } from '../queue/routing/index.ts';
+import { NodeQueues } from '../queue/service/index.ts';
+import { commitFallback } from './commit-fallback.ts';
+import type { NodeParts } from './node-parts.ts';
+
+export function makeQueueEngine(parts: NodeParts): NodeQueueEngine {
+  const { config, ports } = parts.options;
+  return new NodeQueueEngine({
+    config,
+    ports,
+    turns: parts.turns,
+    commands: parts.commands(),
+    image: () => parts.image(),
+    untilApplied: (applied, timeoutMs) => parts.untilApplied(applied, timeoutMs),
+    responses: () => parts.clients.responses,
+    space: parts.options.store.space,
+    lastingDamage: ({ replica }) => parts.repairs.lasting(replica.group),
+    salvage: salvageEntries,
+  });
+}
+
+export function makeQueues(parts: NodeParts, producerIds: ProducerIds): NodeQueues {
+  const { config, ports, incarnation } = parts.options;
+  const queues: NodeQueues = new NodeQueues({
+    self: config.node,
+    incarnation,
+    ports,
+    streams: parts.rpc.streams,
+    hosting: parts.hosting,
+    security: parts.security,
+    commands: parts.commands(),
+    batchBytesDefault: config.topics.batchBytesMax,
+    bufferBytes: memoryBudget(config, ports.host).publishes,
+    isOverrun: () => parts.clients.responses.isOverrun,
+    engine: () => parts.queueEngine,
+    image: () => parts.image(),
+    transactions: () => pool,
+    producerId: () => producerIds.next(),
+    untilApplied: (applied, timeoutMs) => parts.untilApplied(applied, timeoutMs),
+  });
+  const pool = parts.coordinators.serveQueues(queues.leaders, incarnation);
+  return queues;
+}
+
+export function makeRouting(parts: NodeParts): NodeRouting {
+  const { config, ports, incarnation } = parts.options;
+  return new NodeRouting({
+    self: config.node,
+    incarnation,
+    ports,
+    security: parts.security,
+    hosting: parts.hosting,
+    engine: parts.queueEngine,
+    rpc: parts.rpc,
+    streams: parts.rpc.streams,
+    queues: parts.queues,
+    operations: parts.operations,
+    commands: parts.commands(),
+    image: () => parts.image(),
+    untilApplied: (applied, timeoutMs) => parts.untilApplied(applied, timeoutMs),
+    onIgnored: (ignored) => parts.ignoredOptions.report(ignored),
+    lacksCoordinator: commitFallback(config, ports.log, () => parts.image()),
+    serving: parts.serving,
+    sessionMs: config.timing.brokerSession,
+    heardAt: () => parts.lifecycle.heardAt,
+    leasedAt: () => parts.lifecycle.leasedAt,
+  });
+}
+
+export function makeHalfMessages(parts: NodeParts): NodeHalfMessages {
+  const context = { ...queueContext(parts), operations: parts.operations.internal };
+  return new NodeHalfMessages(context, parts.security.authorizer);
+}
+
+export function queueContext(parts: NodeParts): OperationContext {
+  const { clock, log, cron, disk, keyValues, random } = parts.options.ports;
+  return {
+    ...{ clock, log, cron, disk, keyValues, random },
+    dataDirectory: parts.options.config.dataDirectory,
+    traceBytesMax: parts.options.config.thresholds?.trace,
+    engine: parts.queueEngine,
+    holes: parts.queueHoles,
+    queues: parts.queues,
+    commands: parts.commands(),
+    image: () => parts.image(),
+    untilApplied: (applied, timeoutMs) => parts.untilApplied(applied, timeoutMs),
+  };
+}
