@@ -16,7 +16,7 @@ const task = (build, entry, about, needs) => ({ build, entry, about, needs });
 // prettier-ignore
 const GROUPS = {
   'Search for bugs': {
-    'search': task('all', 'chaos/search.ts',
+    'search': task('all', 'chaos/command/search-main.ts',
       'run fresh chaos seeds and 20 planted bugs; also `npm run search`'),
     'compare': task('bin', 'test/e2e/compare/main.ts',
       'find generated programs that work worse than on the last release', 'git and an npm registry'),

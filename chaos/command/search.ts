@@ -1,4 +1,4 @@
-/** The steps and the advice of `npm run search`. `../search.ts` describes the command, and supplies the processes. */
+/** The steps and the advice of `npm run search`. `search-main.ts` describes the command, and supplies the processes. */
 import { seedShares } from './check.ts';
 import { parsed, readSeed, seedText, whole } from './options.ts';
 import { EXIT } from './run.ts';
@@ -50,14 +50,19 @@ export async function search(options: SearchOptions, parts: SearchParts): Promis
   return code;
 }
 
-async function runSeeds({ from, seeds, jobs }: SearchOptions, parts: SearchParts): Promise<number> {
+/** Each profile has its own seeds, because one seed draws nearly the same run in related profiles. */
+async function runSeeds(options: SearchOptions, parts: SearchParts): Promise<number> {
+  const { seeds, jobs } = options;
+  let next = options.from;
   for (const { profile, count } of seeds === 0 ? [] : seedShares(seeds)) {
+    const from = next;
+    next += count;
     parts.print(`\nprofile ${profile}, seeds: ${count}`);
     const selection = ['--profile', profile, '--seeds', String(count), '--from', seedText(from), '--no-canaries'];
     const code = await parts.run([...selection, '--jobs', String(jobs)]);
     if (code === EXIT.nothing) continue;
     if (code !== EXIT.interrupted) parts.print(`\nrepeat this profile: npm run chaos -- run ${selection.join(' ')}`);
-    for (let seed = from; seed < from + count; seed += 1) {
+    for (let seed = from; seed < next; seed += 1) {
       const file = `fail-${seedText(seed)}.json`;
       if (parts.wasWritten(file)) parts.print(howToKeep(profile, seedText(seed), file));
     }

@@ -23,7 +23,7 @@ it('runs fresh seeds of every profile but year, and then 20 planted bugs', async
   const seeds = Object.fromEntries(runs.map((run) => [run.profile, run.seeds]));
   expect(seeds).toMatchObject({ default: 48, adapters: 4, log: 16, growth: 2 });
   expect(seeds).not.toHaveProperty('year');
-  expect(new Set(runs.map(({ from }) => from))).toEqual(new Set([0xaf]));
+  expect(runs.map(({ from }) => from)).toEqual([0xaf, ...runs.slice(0, -1).map((run) => run.from + run.seeds)]);
   expect(plants).toEqual(['--sample 20 --sample-seed af --jobs 2']);
   expect(code).toBe(0);
 });
@@ -42,14 +42,15 @@ it('scales down to one seed of each profile, and skips a part at 0', async () =>
 });
 
 it('stops at a violation, and says how the seed joins the regressions', async () => {
-  const { code, runs, plants, text } = await searched([], { failing: 'adapters', written: ['fail-b0.json'] });
-  expect([code, runs.at(-1).profile, plants]).toEqual([1, 'adapters', []]);
-  expect(text).toContain('npm run chaos -- run --profile adapters --seeds 4 --from af');
-  expect(text.match(/cp .*/g)).toEqual(['cp fail-b0.json chaos/regressions/adapters-b0.json']);
+  const { code, runs, plants, text } = await searched([], { failing: 'basic', written: ['fail-e0.json'] });
+  expect([code, runs.at(-1).profile, plants]).toEqual([1, 'basic', []]);
+  expect(text).toContain('npm run chaos -- run --profile basic --seeds 4 --from df');
+  expect(text.match(/cp .*/g)).toEqual(['cp fail-e0.json chaos/regressions/basic-e0.json']);
 });
 
 it('asks for a test instead of a replay of rot', async () => {
-  const { text } = await searched([], { failing: 'rot', written: ['fail-af.json'] });
+  const { from } = (await searched([])).runs.find(({ profile }) => profile === 'rot');
+  const { text } = await searched([], { failing: 'rot', written: [`fail-${from.toString(16)}.json`] });
   expect(text).toContain('commit a test');
   expect(text).not.toContain('chaos/regressions');
 });

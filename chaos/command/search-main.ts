@@ -13,11 +13,11 @@ import { randomInt } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
-import { mutants } from './command/mutants.ts';
-import { readRunOptions, UsageError } from './command/options.ts';
-import { Pool } from './command/pool.ts';
-import { EXIT, runIn, SEED_RANGE } from './command/run.ts';
-import { readSearchOptions, search } from './command/search.ts';
+import { mutants } from './mutants.ts';
+import { readRunOptions, UsageError } from './options.ts';
+import { Pool } from './pool.ts';
+import { EXIT, runIn, SEED_RANGE } from './run.ts';
+import { readSearchOptions, search } from './search.ts';
 
 const cores = availableParallelism();
 const entry = resolve('dist/lib/chaos/main.js');
