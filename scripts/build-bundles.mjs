@@ -7,6 +7,11 @@
  *   http-api.js, console/       the HTTP API and the browser app; a node loads them on first use
  *
  * The bundles contain the packages of inlined-packages.json. They load `dependencies` from node_modules at run time.
+ *
+ * Add a library to `dependencies`, where users can patch it. Put it into `devDependencies` and inlined-packages.json only if the client
+ * needs it, or if its package would add more than a tenth to the start-up time or exceed the size in test/baselines.ts.
+ * If a running node loads a dependency on first use, add it to build-lazy-packages.mjs and to `apart` below, so that loading
+ * survives EMFILE.
  */
 import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

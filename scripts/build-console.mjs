@@ -1,4 +1,9 @@
-/** Builds the console's files into a folder, each also gzipped, with the licenses of the libraries in them. */
+/**
+ * Builds the console's files into a folder, each also gzipped, with the licenses of the libraries in them.
+ *
+ * The app is in src/console, and its API in src/protocols/http/api. The build fails if the gzipped app exceeds `GZIPPED_BYTES_MAX`.
+ * `npm run console:test` tests it in headless Chromium, which is found on the PATH or named by `CHROMIUM`.
+ */
 import { readFileSync, writeFileSync, mkdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';

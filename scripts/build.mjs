@@ -12,6 +12,7 @@
  *     --types                   tsc also does the work of `npm run types`, which is cheaper than a second run
  *
  * `npm start` builds `bin` and `exports`. `flotilla chaos mutants` builds `lib` if it is missing.
+ * Until `lib` is built, the exports have no declarations. A second build waits for one that is running.
  * A part has a stamp only while it is complete, so the next build repeats an interrupted one.
  */
 import { execFileSync, spawn } from 'node:child_process';

@@ -1,4 +1,9 @@
-/** `npm run task -- pairs [PAIR]`: runs 1,000 generated programs of each pair, or as many as `PROGRAMS` says. */
+/**
+ * `npm run task -- pairs [PAIR]`: runs 1,000 generated programs of each pair, or as many as `PROGRAMS` says.
+ *
+ * Results must be equal with `atomically` and with plain calls, in a thread and in the process, and with `connectLog` and `openLog`.
+ * `npm run test:all` runs a few programs.
+ */
 import { spawnSync } from 'node:child_process';
 
 const options = process.argv.slice(2);

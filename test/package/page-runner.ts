@@ -3,6 +3,9 @@
  * each `$` line is run, and the lines after it must appear in its output. `…` stands for any text, and `^C` interrupts the command.
  * Port numbers are replaced. `npx` costs several times the CPU of a command, so only its first use on a page and
  * interrupted commands go through it.
+ *
+ * Pages that start no cluster share one and run at the same time, so give their topics and files distinct names.
+ * The clusters, operations, rescue, scaling, security and TLS pages run together. Add their new blocks to `operator-pages.ts`.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';

@@ -8,6 +8,12 @@
  * One command's records are one batch and become true together. A record is self-contained and carries the result of
  * a decision, never its inputs: applying needs no clock, no randomness and no defaults, or replicas would differ.
  * On disk: one protobuf `MetadataRecord` (proto/metadata.proto) as the value of one Kafka record; see record-codec.ts.
+ *
+ * To add a kind, follow `rescue-set`:
+ * 1. Add it to `MetadataRecord` here and in proto/metadata.proto, and run `npm run proto`.
+ * 2. Write and read it in record-codec.ts, and give it the unreleased feature level in record-level.ts.
+ * 3. Apply it in apply.ts. New state also goes into image.ts, and into the snapshot: snapshot.ts and its message in the proto file.
+ * 4. Add one to test/cluster/metadata/records.ts.
  */
 import type { DirectoryId, Incarnation, NodeId, Term } from '../../../raft/index.ts';
 import type { ClusterEvent } from './cluster-events.ts';

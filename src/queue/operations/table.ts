@@ -1,4 +1,16 @@
-/** Every queue operation, by name. The names of those with `fields` are part of the wire protocol. */
+/**
+ * Every queue operation, by name. The names of those with `fields` are part of the wire protocol.
+ *
+ * To add an operation:
+ * 1. Write an `Operation` in this folder and list it here. `purge.ts` is a short example, and `browse.ts` defines its own call to the
+ *    leaders. A new call needs a `level`, because older nodes do not serve it.
+ * 2. Give it `fields`. Kafka's port then serves it through `QueueOperation`, which the client sends with `queueOperation()`.
+ *    Add no request of its own.
+ * 3. Add an endpoint in src/protocols/http/api/endpoints that has `requires: forOperation(name)` and calls `operate()`.
+ *    Add its path to docs/reference/http-api.md.
+ * 4. Add its requests to test/security/operation-rig.ts. Run `npx vitest run test/security/queue-operations -u`, and read the new lines
+ *    of queue-operations.txt.
+ */
 import { browse } from './browse.ts';
 import { cancel } from './cancel.ts';
 import { counts } from './counts.ts';

@@ -3,7 +3,7 @@
  * jobs and then drain them, beside a quiet queue. On the way, 100 consumers become 1,000, a partition is added, and the leader is killed
  * and restarted. Exits with 1 if a target is missed.
  *
- *   --baseline   the drain rate of a run with a tenth of the jobs
+ *   --baseline   the drain rate of an earlier run with a tenth of the jobs, such as 500000
  *   --keep       copies the nodes' logs into DIR
  *   --profile    also writes each node's CPU profiles there: of the sends, of the drain up to the kill, and of the rest
  */

@@ -1,4 +1,26 @@
-/** `npm run task -- compare [COMMIT]`: runs generated programs on this build and on an earlier one, and prints what has become worse. */
+/**
+ * `npm run task -- compare [COMMIT]`: runs generated programs on this build and on an earlier one, and prints what has become worse.
+ *
+ * The chaos checkers ask whether something is lost. This task asks whether it still works as well. `--help` lists the options.
+ *
+ * 1. Queues over each protocol, in virtual time. Consumers are recycled, deployed, scaled, polled or killed, under backlogs, bursts and
+ *    trickles. Compared: refusals, removed jobs, order, handlers at once, each consumer's share, times and the status.
+ * 2. Kafka producers with and without idempotence, short timeouts and many requests in flight, and a consumer, on topics of up to 1,000
+ *    partitions. Compared: refusals, losses, order, repeats and time.
+ * 3. Workers that send, acknowledge, commit and close without waiting, over each protocol. Compared: requests without effect, and order.
+ * 4. Topics that fill a disk, in virtual time. Compared: records written, time and the status.
+ * 5. The commits of `pairs`, and the commands of `generated beanstalk` and `generated amqp`. Only the last need a real node.
+ *    Compared: the result of each step.
+ *
+ * The first three kinds also draw their conditions (conditions.ts): a node whose work takes time, producers that saturate it, pauses,
+ * used disks, and nodes that join. Those producers' longest stall and throughput are compared, and so is the number of copies.
+ * The first four kinds also compare the bytes on the wire, and the visits in `flotilla/client` (see the task `matrix`).
+ * Work in native code, such as compression, is not counted.
+ *
+ * A measure is worse if it is twice as bad and beyond its slack in judge.ts, in two of three schedules. A finding prints the command
+ * that repeats it, and `--shape` simplifies its program. If the change is intended, describe it in docs/operate/upgrades.md, and quote
+ * that line in intended.ts.
+ */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { CURRENT_BUILD, RELEASES, resolveBuild } from '../compatibility/builds.ts';

@@ -1,4 +1,9 @@
-/** Runs the alert rules and the dashboard queries on a real Prometheus that scrapes three real nodes on loopback. */
+/**
+ * Runs the alert rules and the dashboard queries on a real Prometheus that scrapes three real nodes on loopback.
+ *
+ * Every dashboard query and rule selector must return data. A backlog, stuck queues and stopped nodes must raise their alerts.
+ * The disk, latency, connection and unclean election rules are evaluated but not triggered. Needs `prometheus` on the PATH.
+ */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

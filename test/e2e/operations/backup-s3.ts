@@ -1,4 +1,8 @@
-/** `npm run task -- backup:s3`: the backup commands against SeaweedFS on loopback. Needs `weed` on the PATH, or its path in WEED. */
+/**
+ * `npm run task -- backup:s3`: the backup commands against SeaweedFS on loopback. Needs `weed` on the PATH, or its path in WEED.
+ *
+ * It covers a killed, a resumed and an incremental backup, prune and restore.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

@@ -1,6 +1,20 @@
 /**
- * `npm run task -- every-file [PATTERN...] [--except PATTERN] [--seed S] [--list]`: damages each kind of file that three real nodes
- * have written. See "Every kind of file" in CONTRIBUTING.md.
+ * `npm run task -- every-file [PATTERN...] [--except PATTERN] [--seed S] [--list]`: fills three real nodes with ISR, quorum and compacted
+ * topics, a queue, groups and transactions. It takes the kinds of file from their directories, and damages copies of them.
+ * Run it after a change to any file in a data directory, to repair or to salvage.
+ *
+ * A cell such as `meta/N.ldb cut killed all` has four parts:
+ *
+ *   kind    a path without its numbers; a star for the partition means one file in every partition
+ *   damage  flipped (a bit), zeroed (a sector), cut, deleted
+ *   state   running, stopped, killed
+ *   nodes   one, all
+ *
+ * A run follows the commands that errors name, and reads everything back. A record may be missing only if all its copies were damaged
+ * and a command accepted the loss. Running nodes are then killed, restarted and read again. Kinds that must heal by themselves share
+ * runs. A failed run keeps its directories and output.
+ *
+ * The task runs the cells that match all its patterns and not `--except`. `--list` prints them, and `--seed` moves the damage.
  */
 import { parseArgs } from 'node:util';
 import { manualCluster } from '../../../../chaos/live/manual-cluster.ts';

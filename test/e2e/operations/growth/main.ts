@@ -1,6 +1,10 @@
 /**
  * `npm run task -- growth [grow] [balance] [replace]`: changes the size of a cluster of real processes under load. Without a name,
  * it runs all three parts. `balance` takes `--megabytes`, `--seconds` and `--rate`, and `replace` takes `--kill`.
+ *
+ *   grow     one node grows to six, and loses the first three
+ *   balance  1 GB spreads from three nodes to six
+ *   replace  an operator replaces three nodes
  */
 import { parseArgs } from 'node:util';
 import { balance } from './balance.ts';

@@ -1,4 +1,11 @@
-/** The table of all routes of the management API. The access test takes its cases from it. */
+/**
+ * The table of all routes of the management API. The access test takes its cases from it.
+ *
+ * To add a route:
+ * 1. Write it in this folder, with the permission that it requires, and list it in the table of its subject.
+ * 2. Add the body fields that it needs to `BODY` in test/protocols/http/rabbitmq/management-access.slow.test.ts.
+ * 3. Add it to docs/protocols/rabbitmq-management.md, and remove it from ../unsupported.ts.
+ */
 import { withSyncedTable } from '../../api/routing-calls.ts';
 import type { ManagementRoute } from '../route.ts';
 import { ACCESS_ROUTES } from './access.ts';
