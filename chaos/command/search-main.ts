@@ -1,5 +1,5 @@
 /**
- * `npm run search [-- --seeds 48 --bugs 20 --from HEX --jobs N]`: looks for bugs that CI's fixed seeds miss.
+ * `npm run search [-- --seeds 24 --bugs 20 --from HEX --jobs N]`: looks for bugs that CI's fixed seeds miss.
  *
  * It runs fresh seeds of every profile that `chaos check` runs, and then plants a random sample of the known bugs, each of which the
  * checkers must catch. It stops at the first profile with a violation. Exit codes are those of `chaos run`.

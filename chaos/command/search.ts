@@ -3,7 +3,7 @@ import { seedShares } from './check.ts';
 import { parsed, readSeed, seedText, whole } from './options.ts';
 import { EXIT } from './run.ts';
 
-const SEEDS = 48;
+const SEEDS = 24;
 const BUGS = 20;
 
 export interface SearchOptions {

@@ -21,7 +21,7 @@ async function searched(args, { failing = '', runCode = 1, plantCode = 0, writte
 it('runs fresh seeds of every profile but year, and then 20 planted bugs', async () => {
   const { code, runs, plants } = await searched([]);
   const seeds = Object.fromEntries(runs.map((run) => [run.profile, run.seeds]));
-  expect(seeds).toMatchObject({ default: 48, adapters: 4, log: 16, growth: 2 });
+  expect(seeds).toMatchObject({ default: 24, adapters: 2, log: 8, growth: 1 });
   expect(seeds).not.toHaveProperty('year');
   expect(runs.map(({ from }) => from)).toEqual([0xaf, ...runs.slice(0, -1).map((run) => run.from + run.seeds)]);
   expect(plants).toEqual(['--sample 20 --sample-seed af --jobs 2']);
@@ -42,10 +42,10 @@ it('scales down to one seed of each profile, and skips a part at 0', async () =>
 });
 
 it('stops at a violation, and says how the seed joins the regressions', async () => {
-  const { code, runs, plants, text } = await searched([], { failing: 'basic', written: ['fail-e0.json'] });
+  const { code, runs, plants, text } = await searched([], { failing: 'basic', written: ['fail-c8.json'] });
   expect([code, runs.at(-1).profile, plants]).toEqual([1, 'basic', []]);
-  expect(text).toContain('npm run chaos -- run --profile basic --seeds 4 --from df');
-  expect(text.match(/cp .*/g)).toEqual(['cp fail-e0.json chaos/regressions/basic-e0.json']);
+  expect(text).toContain('npm run chaos -- run --profile basic --seeds 2 --from c7');
+  expect(text.match(/cp .*/g)).toEqual(['cp fail-c8.json chaos/regressions/basic-c8.json']);
 });
 
 it('asks for a test instead of a replay of rot', async () => {
