@@ -113,6 +113,7 @@ function refuseAdd(image: MetadataImage, { node, directory }: ChangeVoter): Refu
     return refusal('unknown-broker', `node ${node} is not registered; start it with the join setting first`);
   if (directory !== null && directory !== broker.directory)
     return refusal('invalid-voter-key', `node ${node} has directory id ${broker.directory}, not ${directory}`);
+  // Adding a voter that the controller chose succeeds, so that a script does not fail because Autopilot was faster.
   const isPromoted = autopilotState(image).promoted.includes(node);
   if (image.assignedVoters.includes(node) && hasVote(image, image.voters, node) && !isPromoted)
     return refusal('duplicate-voter', `node ${node} is already a voter`);

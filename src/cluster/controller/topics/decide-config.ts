@@ -3,7 +3,7 @@
  *
  * Two configs reach into partitions, in the same batch: a lower `min.insync.replicas` empties the ELR of partitions that
  * now have enough in sync (the high watermark may move without the ELR from here on), and allowing unclean elections
- * elects where nobody could lead.
+ * elects where nobody could lead. A higher minimum adds nobody to the ELR: records may have committed without those replicas.
  */
 import type { NodeId } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
