@@ -3,6 +3,9 @@
  *
  * `Topic.configs` always holds the values in force, so that no reader needs the layers. The lower two come from the routing table,
  * or for a queue without an entry there, from `Topic.overridden`. A value that differs from them is an override, recorded or not.
+ *
+ * A change of configs that names `queue.mode` is a declaration, and with AlterConfigs it replaces all configs. On a queue that AMQP
+ * or STOMP declared, naming it has no effect.
  */
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MetadataImage, Overridden, Topic } from './image.ts';

@@ -1,4 +1,9 @@
-/** The state of one beanstalkd client, and what each command does. `BeanstalkConnection` decides when a command may start. */
+/**
+ * The state of one beanstalkd client, and what each command does. `BeanstalkConnection` decides when a command may start.
+ *
+ * Of several jobs that become ready at once, a waiting client gets the most urgent, where beanstalkd gives it the first that it
+ * handles. Between tubes, equal priorities go by age in milliseconds, on the clock of each tube's leader.
+ */
 import { isTransient } from '../../cluster/metadata/index.ts';
 import { DEFAULT_PRIORITY, DURATION_MAX_MS, optionHeaders } from '../../message/index.ts';
 import type { Operations } from '../../queue/operations/index.ts';

@@ -1,4 +1,8 @@
-/** The `stats` and `list-tubes` commands. Job counts are those of the cluster; connection and command counts are this node's. */
+/**
+ * The `stats` and `list-tubes` commands. Job counts are those of the cluster; connection and command counts are this node's.
+ *
+ * An empty tube is listed only if a client of this node uses or watches it, or a worker has called `reserve` on it.
+ */
 import { readOptions } from '../../message/index.ts';
 import type { Operations } from '../../queue/operations/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';

@@ -1,4 +1,9 @@
-/** Tells a client which temporary destinations exist. It refuses to send to any other. */
+/**
+ * Tells a client which temporary destinations exist. It refuses to send to any other.
+ *
+ * Each one that it is told of takes 128 bytes of session memory. While that is full, it learns of a new one only from a message that
+ * has it as `JMSReplyTo`, and that replaces the oldest.
+ */
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import { DESTINATION } from './codec/index.ts';
 import type { ConsumerId, Destination } from './codec/index.ts';

@@ -1,6 +1,9 @@
 /**
  * Recognizes the messages that a durable no-local subscriber sent over its earlier connections.
  * As in ActiveMQ, a connection's messages count as local only after it has subscribed. From then on they carry a tag.
+ *
+ * Unlike in ActiveMQ, changing no-local keeps the subscription and its messages. The client's own messages stay queued until the
+ * subscriber skips them.
  */
 import { headerText } from '../../message/index.ts';
 import { ROUTING_HEADERS } from '../../queue/routing/index.ts';

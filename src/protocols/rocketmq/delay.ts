@@ -1,4 +1,9 @@
-/** The delay levels and timers that a message's properties ask for. */
+/**
+ * The delay levels and timers that a message's properties ask for.
+ *
+ * AMQP's conditional and automatic deletions of a queue leave its delayed messages behind. They reach the next queue of that name if
+ * it exists when they are due, and are otherwise buried.
+ */
 import { DELAY_LEVELS_MS, DURATION_MAX_MS } from '../../message/index.ts';
 import { ok, queueError } from '../../queue/service/index.ts';
 import type { Result } from '../../queue/service/index.ts';

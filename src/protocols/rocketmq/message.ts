@@ -6,6 +6,8 @@
  * | KEYS                                      | the key, and `flotilla-keys` if it has several |
  * | TAGS, __SHARDINGKEY                       | `flotilla-tag`, `flotilla-order-key`          |
  * | UNIQ_KEY, CORRELATION_ID, REPLY_TO_CLIENT | `message-id`, `correlation-id`, `reply-to`    |
+ *
+ * RocketMQ's broker properties `REAL_TOPIC`, `REAL_QID` and `TRACE_ON` are not added, and `MSG_REGION` is `DefaultRegion`.
  */
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { isUtf8 } from 'node:buffer';

@@ -1,4 +1,8 @@
-/** The schema registry's API: finds the route, authorizes and reports errors. A node loads this bundle on first use. */
+/**
+ * The schema registry's API: finds the route, authorizes and reports errors. A node loads this bundle on first use.
+ *
+ * An alias redirects neither references nor registrations with an `id`, and an alias of an alias is not followed.
+ */
 import { GLOBAL, qualified, resolveAlias } from '../../cluster/metadata/schemas/index.ts';
 import type { JobWorker, Ports } from '../../platform/ports/index.ts';
 import { queryOf, RouteTable, segmentsOf } from '../../platform/routes/index.ts';

@@ -2,6 +2,8 @@
  * OffsetCommit: from request to response, all versions; and the parts of it that TxnOffsetCommit shares.
  *
  * One request is one batch in the log: all of its partitions that are well-formed, or none.
+ *
+ * A request with more than 1 MiB of metadata in total is stored, where Kafka returns UNKNOWN_SERVER_ERROR.
  */
 import type { BatchTransaction, KeyValueRecord } from '../../log/index.ts';
 import { ERROR_CODES, isFar } from '../../../kafka-wire/index.ts';

@@ -5,6 +5,10 @@
  * Batches are validated within the node's work budget and appended in the order in which their connection
  * sent them; only what begins a transaction waits until its coordinator has confirmed it, and what
  * the same producer sent after it. After the timeout, what waits for an acknowledgement no longer keeps the request's bytes.
+ *
+ * Kafka returns UNKNOWN_SERVER_ERROR for a batch that makes its parser throw, and for a compressed one whose first record has a
+ * negative offset. Here the first is CORRUPT_MESSAGE or INVALID_RECORD, and the second is stored. A request without records gets
+ * INVALID_RECORD, where Kafka does not respond.
  */
 import { millis } from '../../../../raft/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';

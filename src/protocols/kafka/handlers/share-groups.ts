@@ -1,4 +1,8 @@
-/** The handlers of share groups (KIP-932): those for clients, and those that coordinators and partition leaders call on each other. */
+/**
+ * The handlers of share groups (KIP-932): those for clients, and those that coordinators and partition leaders call on each other.
+ *
+ * A reported start offset includes the latest acknowledgement. Kafka's can be one write behind.
+ */
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,

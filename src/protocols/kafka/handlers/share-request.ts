@@ -1,4 +1,8 @@
-/** What ShareFetch and ShareAcknowledge have in common: checks, acknowledgements and the form of the response. */
+/**
+ * What ShareFetch and ShareAcknowledge have in common: checks, acknowledgements and the form of the response.
+ *
+ * An unknown topic id fails only its partition, with UNKNOWN_TOPIC_ID. Kafka fails the whole request.
+ */
 import { isHalfTopic, shareConfig } from '../../../cluster/metadata/index.ts';
 import { SHARE_GROUPS_DISABLED } from '../../../coordinators/groups/index.ts';
 import { errorCode } from '../../../kafka-wire/index.ts';

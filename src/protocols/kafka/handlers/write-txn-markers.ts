@@ -6,6 +6,8 @@
  *  marker × partition ─▶ Partition.writeMarker ─committed─▶ __consumer_offsets: the group coordinator decides ─▶ code
  * ```
  * A repeat is harmless. What cannot be committed in time is answered 7 and asked for again; the marker stays in the log.
+ *
+ * An abort under a negative epoch is INVALID_REQUEST, where Kafka returns UNKNOWN_SERVER_ERROR.
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Offset } from '../../../../raft/index.ts';

@@ -3,6 +3,9 @@
  *
  * The invisible duration is a lock, and a receipt handle holds the lock's token. A push consumer asks for automatic renewal
  * instead, and keeps its messages while it is connected, for up to three hours.
+ *
+ * With `queue.order=group`, a message group stays with one connection, filter and invisible duration. Once that consumer holds no
+ * message and has no receive open, the group moves within 20 s.
  */
 import { Inbox } from '../../../queue/rocketmq/inbox/index.ts';
 import type { InboxClose } from '../../../queue/rocketmq/inbox/index.ts';

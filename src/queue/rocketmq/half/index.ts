@@ -6,6 +6,8 @@
  *             └────────── any of these: commit forwards the message, rollback deletes it ──────────┘
  * ```
  * A check-back is an ordinary delivery, so it reaches any member of the group on any node, and counts only if one is connected.
+ *
+ * A poll by a user who may not write a message's topic uses up none of its checks, so that no user can exhaust another's.
  */
 import {
   HALF_TOPIC_PREFIX,

@@ -4,6 +4,8 @@
  *
  * `x-consistent-hash` uses weighted rendezvous hashing: a new binding only takes keys, and a removed one only gives up its own.
  * `x-modulus-hash` takes the hash modulo the number of bindings, in the order of their destinations.
+ *
+ * The exchange passes over a binding whose `x-filter-sql` does not match, and an exclusive queue whose node is down.
  */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { hashedHeaders, routingTypeOf } from '../../../cluster/metadata/routing/index.ts';

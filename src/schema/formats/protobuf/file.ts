@@ -1,6 +1,8 @@
 /**
  * A `.proto` file with all that its text and its descriptor can say. protobufjs's own model is not enough to convert between the
  * two: it loses public imports, the position of map entries (which message indexes count) and the exact values of options.
+ *
+ * A custom option whose import is missing, as in Kafka Connect's schemas, stays in the text but not in the descriptor.
  */
 
 export interface Option {

@@ -1,6 +1,6 @@
 /**
- * Keeps a sequence clear of the differences in docs/reference/amqp.md. It decides from what the client has done and seen, and never from
- * the outcome that is about to be compared.
+ * Keeps a sequence clear of the differences in docs/reference/amqp.md, and of the rarer ones below. It decides from what the client has
+ * done and seen, and never from the outcome that is about to be compared.
  */
 import type { Held } from './observed-channel.ts';
 import { INVALID_ARGUMENTS } from './steps.ts';

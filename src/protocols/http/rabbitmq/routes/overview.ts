@@ -1,4 +1,9 @@
-/** The routes that report the cluster's versions and totals, and the state of each of its nodes. */
+/**
+ * The routes that report the cluster's versions and totals, and the state of each of its nodes.
+ *
+ * `churn_rates` has totals since each node started, and no rates. With `columns` that name no count, the overview is served while a
+ * count is unknown.
+ */
 import type { Broker } from '../../../../cluster/metadata/index.ts';
 import { EXCHANGE_TYPES } from '../../../../cluster/metadata/routing/index.ts';
 import { sleep } from '../../../../platform/ports/index.ts';
