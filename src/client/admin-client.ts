@@ -308,8 +308,11 @@ export class AdminClient {
 
   /** Removes a stopped node that is not a voter from the cluster's metadata. */
   async unregisterBroker(node: number): Promise<void> {
-    const { errorCode, errorMessage } = await this.#ask(API_TABLE.unregisterBroker.schema, { brokerId: node });
-    this.#refuseUnlessOk(errorCode, `unregister node ${node}`, errorMessage);
+    const { errorCode, errorMessage, reason } = await this.#ask(API_TABLE.unregisterBroker.schema, {
+      brokerId: node,
+      includeReason: true,
+    });
+    this.#refuseUnlessOk(errorCode, `unregister node ${node}`, errorMessage, reason);
   }
 
   /** All of a topic's partitions, page by page. Rejects with UNKNOWN_TOPIC_OR_PARTITION. */
@@ -363,9 +366,9 @@ export class AdminClient {
     return found.sort((left, right) => left.partition - right.partition);
   }
 
-  #refuseUnlessOk(code: number, what: string, detail: string | null = null): void {
+  #refuseUnlessOk(code: number, what: string, detail: string | null = null, reason = ''): void {
     if (code === NOT_CONTROLLER) this.#client.askOthers();
-    refuseUnlessOk(code, what, detail);
+    refuseUnlessOk(code, what, detail, reason);
   }
 
   /** For what names a time itself: the node answers when that is over, and then knows whether it was done. */

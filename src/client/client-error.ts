@@ -19,16 +19,24 @@ export class ClientError extends Error {
   readonly addresses: readonly string[];
   /** Kafka's name of the refusal; null for other kinds. */
   readonly code: ErrorName | null;
+  /** Tells apart refusals with the same `code`. Only some requests have it, and no node of 0.7.0 or older. */
+  declare readonly reason?: string;
 
   constructor(
     kind: ClientErrorKind,
     message: string,
-    about: { readonly addresses?: readonly string[]; readonly code?: ErrorName; readonly cause?: unknown } = {},
+    about: {
+      readonly addresses?: readonly string[];
+      readonly code?: ErrorName;
+      readonly reason?: string;
+      readonly cause?: unknown;
+    } = {},
   ) {
     super(message, about.cause === undefined ? undefined : { cause: about.cause });
     this.kind = kind;
     this.addresses = about.addresses ?? [];
     this.code = about.code ?? null;
+    if (about.reason !== undefined) this.reason = about.reason;
   }
 
   /** True: the same request may succeed later or elsewhere. */
@@ -40,14 +48,15 @@ export class ClientError extends Error {
 shareIdentity(ClientError, 'ClientError');
 
 /** The error for a Kafka error code, 0 excluded. `what` was asked for; `detail` is what the broker said of it. */
-export function refusal(code: number, what: string, detail: string | null = null): ClientError {
+export function refusal(code: number, what: string, detail: string | null = null, reason = ''): ClientError {
   const name = errorName(code) ?? 'UNKNOWN_SERVER_ERROR';
   return new ClientError('refused', `${what}: ${name}${detail === null || detail === '' ? '' : ` (${detail})`}`, {
     code: name,
+    ...(reason !== '' && { reason }),
   });
 }
 
 /** Throws {@link refusal} unless `code` is 0. */
-export function refuseUnlessOk(code: number, what: string, detail: string | null = null): void {
-  if (code !== 0) throw refusal(code, what, detail);
+export function refuseUnlessOk(code: number, what: string, detail: string | null = null, reason = ''): void {
+  if (code !== 0) throw refusal(code, what, detail, reason);
 }

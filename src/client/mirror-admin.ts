@@ -197,8 +197,11 @@ export class MirrorAdmin {
     return JSON.parse(Buffer.from(response.json).toString()) as Result;
   }
 
-  #check(response: { readonly errorCode: number; readonly errorMessage: string | null }, what: string): void {
+  #check(
+    response: { readonly errorCode: number; readonly errorMessage: string | null; readonly reason?: string },
+    what: string,
+  ): void {
     if (response.errorCode === errorCode('NOT_CONTROLLER')) this.#client.askOthers();
-    refuseUnlessOk(response.errorCode, what, response.errorMessage);
+    refuseUnlessOk(response.errorCode, what, response.errorMessage, response.reason);
   }
 }

@@ -29,6 +29,8 @@ export interface MirrorHost {
 export interface MirrorResult<Value = never> {
   readonly errorCode: number;
   readonly errorMessage: string | null;
+  /** Tells apart the refusals that share an error code. */
+  readonly reason?: string;
   readonly value?: Value;
 }
 

@@ -31,6 +31,15 @@ it.each([
   expect(causeOf(seen)).toEqual([expect.stringMatching(cause), consequences]);
 });
 
+it("takes a finding's peer from its field, and from its text only if it has none", () => {
+  const status = { node: 1, brokers: cannedStatus.brokers, voterContact: { missing: [2] } };
+  const reworded = { ...error('peers', 1, 'link down'), peer: 2 };
+  const other = { ...error('peers', 1, 'no route to node 2 or beyond'), peer: 3 };
+  const released = error('peers', 1, 'no connection to node 2 at b:1');
+  const { consequences } = diagnose({ status, unreachable: [], local: null }, [reworded, other, released]);
+  expect(consequences).toEqual([reworded, released]);
+});
+
 it('leads with the cause, and lists passed checks only where there is room', () => {
   const report = {
     causes: [{ ...error('nodes', 2, 'node 2 is not running'), fix: 'start it' }],

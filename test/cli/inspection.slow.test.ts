@@ -202,6 +202,7 @@ describe('doctor', () => {
       expect(added(outage)).not.toContain('nodes error');
       expect(outage.causes).toMatchObject([{ node: 3, fix: expect.stringMatching(/^start node 3 with/) }]);
       const peers = outage.findings.find(({ check }) => check === 'peers');
+      expect(peers).toMatchObject({ peer: 3, message: expect.stringContaining('to node 3 ') });
       expect(peers.cause).toBe(outage.causes[0].message);
       expect(peers.fix).not.toBe(outage.causes[0].fix);
     }));

@@ -63,6 +63,8 @@ it('refuses what it cannot mirror, at creation and later', async () => {
   await expect(rig.create()).rejects.toThrow(/topic taken: .* already exists.*topic jobs: it is a queue/);
   await expect(rig.create({ bootstrap: target.cluster.bootstrap() })).rejects.toThrow('the source is this cluster');
   await expect(rig.create({ bootstrap: ['node1:1'] })).rejects.toThrow('source: node1:1: connection refused');
+  await expect(rig.create()).rejects.toMatchObject({ reason: 'source-topics' });
+  await expect(rig.create({ bootstrap: ['node1:1'] })).rejects.toMatchObject({ reason: 'source-failed' });
   await expect(rig.create({ bootstrap: ['user:secret@node1:9092'] })).rejects.toThrow(/must be host:port\)$/);
   await expect(rig.create({ topics: '(' })).rejects.toThrow('not a valid RE2 expression');
   await expect(rig.create({ name: 'a b' })).rejects.toThrow('a mirror name');
@@ -149,7 +151,10 @@ it('deletes a mirror with read-only topics only together with them', async () =>
   const rig = await MirrorRig.start();
   await rig.source.topic('t');
   await rig.create();
-  await expect(rig.wait(rig.mirrors.delete('m'))).rejects.toThrow('promote it to keep them');
+  await expect(rig.wait(rig.mirrors.delete('m'))).rejects.toMatchObject({
+    message: expect.stringContaining('read-only topics: promote it to keep them'),
+    reason: 'has-read-only-topics',
+  });
   await rig.wait(rig.mirrors.delete('m', { deleteTopics: true }));
   await rig.run(1500);
   expect(rig.target.cluster.image()?.topicsByName.has('t')).toBe(false);

@@ -18,6 +18,7 @@ async function api({ access }: CliContext, method: 'GET' | 'POST', path: string,
   try {
     return await access.api(method, path, body);
   } catch (error) {
+    // Only a node of a release before Autopilot lacks these paths, and it gives no reason but this text.
     if (!(error instanceof CliError && error.message === 'no such path')) throw error;
     throw tooOld();
   }

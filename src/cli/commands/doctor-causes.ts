@@ -68,9 +68,11 @@ function findCauses({ status, unreachable, local }: Observation): readonly Cause
   ].filter(({ nodes }) => nodes.length > 0);
 }
 
-function followsFrom(nodes: readonly number[], { check, node, message }: Finding): boolean {
+function followsFrom(nodes: readonly number[], { check, node, peer, message }: Finding): boolean {
   if (check === 'addresses') return node === null || nodes.includes(node);
-  if (check === 'peers') return nodes.some((each) => each === node || message.includes(`to node ${each} `));
+  // Nodes of 0.7.0 and older name the peer only in the text.
+  const isPeer = (each: number): boolean => (peer === undefined ? message.includes(`to node ${each} `) : each === peer);
+  if (check === 'peers') return nodes.some((each) => each === node || isPeer(each));
   return check === 'health' || message.startsWith('cannot check ');
 }
 

@@ -8,6 +8,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { counted, facts, listing } from '../output.ts';
+import { isRefusedFor } from '../refusal-reason.ts';
 
 const POLL_MS = 250;
 
@@ -41,7 +42,7 @@ export async function unregisterFenced({ access, timeoutMs }: CliContext, node: 
     try {
       return await access.admin.unregisterBroker(node);
     } catch (error) {
-      const isAlive = error instanceof ClientError && error.message.includes(`broker ${node} is alive`);
+      const isAlive = isRefusedFor(error, 'broker-alive');
       if (!isAlive || waited >= timeoutMs) throw error;
     }
     await access.kafka.sleep(POLL_MS);

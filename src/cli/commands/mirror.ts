@@ -10,6 +10,8 @@ import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, counted, facts, listing, printable, table } from '../output.ts';
 import type { Cell } from '../output.ts';
+import { isRefusedFor } from '../refusal-reason.ts';
+import type { KnownReason } from '../refusal-reason.ts';
 
 export interface MirrorOptions {
   readonly from?: string;
@@ -31,16 +33,16 @@ export interface MirrorOptions {
 const POLL_MS = 250;
 
 /** The nodes' messages name no options. */
-const HINTS: readonly (readonly [RegExp, string])[] = [
-  [/told to ignore it/, 'add --ignore-config NAME'],
-  [/\(topic /, 'leave such topics out with --exclude'],
-  [/\(source: /, 'check --from and the --from-tls and --from-sasl options; every node must reach the source'],
-  [/read-only topic/, 'run `flotilla mirror promote` first, or add --delete-topics'],
+const HINTS: readonly (readonly [KnownReason, string])[] = [
+  ['source-config', 'add --ignore-config NAME'],
+  ['source-topics', 'leave such topics out with --exclude'],
+  ['source-failed', 'check --from and the --from-tls and --from-sasl options; every node must reach the source'],
+  ['has-read-only-topics', 'run `flotilla mirror promote` first, or add --delete-topics'],
 ];
 
 function withHint(error: unknown): never {
   if (!(error instanceof ClientError) || error.code !== 'INVALID_REQUEST') throw error;
-  const hint = HINTS.find(([pattern]) => pattern.test(error.message))?.[1];
+  const hint = HINTS.find(([reason]) => isRefusedFor(error, reason))?.[1];
   throw new CliError(EXIT.data, error.message, hint, { cause: error });
 }
 

@@ -3,6 +3,9 @@ import { struct } from './field.ts';
 import type { ApiSchema } from './field.ts';
 import { FIRST, STATUS } from './queue-requests.ts';
 
+/** `reason` tells apart the refusals that share an error code. */
+const CHANGE_STATUS = { ...STATUS, reason: 'string 0+ tag 0' } as const;
+
 /** Creates a mirror or, with `replace`, replaces the settings of one. */
 export const mirrorSet = {
   key: 21_060,
@@ -23,7 +26,7 @@ export const mirrorSet = {
     tls: struct('{}?', { ca: 'bytes?', cert: 'bytes?', key: 'bytes?' }),
     secret: 'string? 0+ tag 0 = null',
   },
-  response: STATUS,
+  response: CHANGE_STATUS,
 } as const satisfies ApiSchema;
 
 export const mirrorControl = {
@@ -32,7 +35,7 @@ export const mirrorControl = {
   ...FIRST,
   /** `action` is `pause`, `resume`, `promote`, `force-promote`, `delete` or `delete-with-topics`. */
   request: { name: 'string', action: 'string' },
-  response: STATUS,
+  response: CHANGE_STATUS,
 } as const satisfies ApiSchema;
 
 /** With a name, the `MirrorStatus` of that mirror. Without, the `MirrorSummary` of each. */

@@ -12,10 +12,14 @@ export const unregisterBroker = {
   flexible: 0,
   request: {
     brokerId: 'int32',
+    // Flotilla's own, like the tagged fields of DescribeCluster.
+    includeReason: 'bool tag 10000 = false',
   },
   response: {
     throttleTimeMs: 'int32 = 0',
     errorCode: 'int16',
     errorMessage: 'string?',
+    /** The controller's name for its refusal, such as `broker-alive`. */
+    reason: 'string tag 10000',
   },
 } as const satisfies ApiSchema;

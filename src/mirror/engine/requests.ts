@@ -1,13 +1,14 @@
 /** Serves the requests about mirrors, on whichever node receives them. */
 import { millis } from '../../../raft/index.ts';
-import { parseAddress } from '../../client/index.ts';
+import { ClientError, parseAddress } from '../../client/index.ts';
 import { kafkaErrorOf, noAnswer, refuseNewMirror } from '../../cluster/controller/index.ts';
-import type { MirrorChange } from '../../cluster/controller/index.ts';
+import type { MirrorChange, Refusal } from '../../cluster/controller/index.ts';
 import { countMachines, invalidTopicName, MIRROR_LIMITS } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Mirror, MirrorSettings } from '../../cluster/metadata/index.ts';
 import { errorCode } from '../../kafka-wire/index.ts';
 import type { MirrorHost, MirrorRequests, MirrorResult } from '../service.ts';
 import { discover } from './discovery.ts';
+import { IGNORE_ADVICE } from './source-configs.ts';
 import { FIRST_CONTACT_TIMEOUTS, openSource, SettingsError, sourceError } from './source.ts';
 import type { Source } from './source.ts';
 import { statusOf, summaryOf } from './status.ts';
@@ -19,7 +20,16 @@ const APPLY_TIMEOUT_MS = 3000;
 const REFUSED_SHOWN_MAX = 10;
 const OK = { errorCode: 0, errorMessage: null } as const;
 
-const invalid = (errorMessage: string): MirrorResult => ({ errorCode: errorCode('INVALID_REQUEST'), errorMessage });
+const invalid = (errorMessage: string, reason = 'invalid-request'): MirrorResult => ({
+  errorCode: errorCode('INVALID_REQUEST'),
+  errorMessage,
+  reason,
+});
+const refusedBy = (refusal: Refusal, reason: string = refusal.reason): MirrorResult => ({
+  errorCode: kafkaErrorOf(refusal),
+  errorMessage: refusal.message,
+  reason,
+});
 const notFound = (name: string): MirrorResult => ({
   errorCode: errorCode('RESOURCE_NOT_FOUND'),
   errorMessage: `mirror ${name.slice(0, 249)} does not exist`,
@@ -47,8 +57,11 @@ async function submit(host: MirrorHost, name: string, change: MirrorChange): Pro
     return { errorCode: code, errorMessage: message };
   }
   const { answer } = outcome;
-  if (answer.kind === 'refused')
-    return { errorCode: kafkaErrorOf(answer.refusal), errorMessage: answer.refusal.message };
+  if (answer.kind === 'refused') {
+    // A deletion is invalid for no other reason.
+    const hasTopics = change.kind === 'delete' && answer.refusal.reason === 'invalid-request';
+    return refusedBy(answer.refusal, hasTopics ? 'has-read-only-topics' : undefined);
+  }
   await host.untilApplied(({ end }) => end >= answer.value.end, APPLY_TIMEOUT_MS);
   return OK;
 }
@@ -56,7 +69,7 @@ async function submit(host: MirrorHost, name: string, change: MirrorChange): Pro
 async function setMirror(host: MirrorHost, request: SetRequest): Promise<MirrorResult> {
   const { name, replace } = request;
   const refusal = replace ? null : refuseNewMirror(host.image(), name);
-  if (refusal !== null) return { errorCode: kafkaErrorOf(refusal), errorMessage: refusal.message };
+  if (refusal !== null) return refusedBy(refusal);
   if (replace && !host.image().mirrors.has(name)) return notFound(name);
   let source: Source | null = null;
   try {
@@ -76,7 +89,10 @@ async function setMirror(host: MirrorHost, request: SetRequest): Promise<MirrorR
     // A listener that requires TLS or SASL hangs up without a reason.
     const mayLackSecurity =
       (request.tls === null || request.sasl === null) && /closed by the broker|connection reset/.test(message);
-    return invalid(mayLackSecurity ? `${message}; check whether its listener requires TLS or SASL` : message);
+    return invalid(
+      mayLackSecurity ? `${message}; check whether its listener requires TLS or SASL` : message,
+      error instanceof ClientError ? 'source-failed' : undefined,
+    );
   } finally {
     source?.client.close();
   }
@@ -93,7 +109,8 @@ async function create(host: MirrorHost, source: Source, mirror: Mirror): Promise
   );
   if (refused.length > 0) {
     const more = refused.length > REFUSED_SHOWN_MAX ? [`and ${refused.length - REFUSED_SHOWN_MAX} more`] : [];
-    return invalid([...refused.slice(0, REFUSED_SHOWN_MAX), ...more].join('; '));
+    const message = [...refused.slice(0, REFUSED_SHOWN_MAX), ...more].join('; ');
+    return invalid(message, message.includes(IGNORE_ADVICE) ? 'source-config' : 'source-topics');
   }
   const result = await submit(host, name, { kind: 'create', settings });
   const hasTopics = ({ mirrors }: MetadataImage): boolean =>

@@ -15,6 +15,9 @@ import type { Decoded } from '../../kafka-wire/index.ts';
 import { chunks } from './source.ts';
 import type { Source } from './source.ts';
 
+/** Ends the problem of a topic whose config cannot be copied. */
+export const IGNORE_ADVICE = 'the mirror can be told to ignore it';
+
 const TOPIC_RESOURCE = 2;
 const SET_ON_TOPIC = 1;
 const TOPICS_PER_REQUEST = 100;
@@ -137,7 +140,7 @@ export function copyConfigs(
     const text = nearestAllowed(definition, given);
     if (text !== given) onUnapplied(key, `out of range; ${text} is used`);
     const invalid = invalidTopicConfig(key, text);
-    if (invalid !== null) return `its config cannot be copied: ${invalid}; the mirror can be told to ignore it`;
+    if (invalid !== null) return `its config cannot be copied: ${invalid}; ${IGNORE_ADVICE}`;
     if (isSet || PINNED.has(key) || text !== topicConfig(image, { configs: new Map() }, key)) copied.set(key, text);
   }
   return copied;

@@ -320,7 +320,7 @@ function previewOf(hasUnproven: boolean, offers: readonly (readonly [NodeId, Unp
 }
 
 function noLoss(leader: NodeId): LossOutcome {
-  return refused(409, `node ${leader} leads it: there is no loss to accept`);
+  return refused(409, `node ${leader} leads it: there is no loss to accept`, 'no-loss');
 }
 
 function describeLoss(

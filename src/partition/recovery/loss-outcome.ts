@@ -50,20 +50,29 @@ export interface LossAccepted {
 
 export type LossOutcome =
   | { readonly kind: 'accepted'; readonly accepted: LossAccepted }
-  | { readonly kind: 'refused'; readonly status: 404 | 409 | 500 | 503; readonly error: string };
+  | {
+      readonly kind: 'refused';
+      readonly status: 404 | 409 | 500 | 503;
+      readonly error: string;
+      readonly reason?: LossReason;
+    };
 
-export function refused(status: 404 | 409 | 500 | 503, error: string): LossOutcome {
-  return { kind: 'refused', status, error };
+/** For the refusals that a caller acts on. Nodes of 0.7.0 and older send none, and their CLI matches the text. */
+type LossReason = 'no-loss' | 'changed';
+
+export function refused(status: 404 | 409 | 500 | 503, error: string, reason?: LossReason): LossOutcome {
+  return { kind: 'refused', status, error, ...(reason && { reason }) };
 }
 
 const CHANGED = 'the partition changed during the recovery: nothing was given up, retry';
 
 /** The leader or its log changed before anything was given up. */
 export function changed(): LossOutcome {
-  return refused(503, CHANGED);
+  return refused(503, CHANGED, 'changed');
 }
 
 /** Whether a retry is safe. After another 503, a loss may have been accepted, which the retry would not report. */
 export function isChanged(outcome: LossOutcome): boolean {
-  return outcome.kind === 'refused' && outcome.error === CHANGED;
+  // The text is for a leader of 0.7.0 or older.
+  return outcome.kind === 'refused' && (outcome.reason === 'changed' || outcome.error === CHANGED);
 }

@@ -21,7 +21,8 @@ export function lossRoutes(actions: AdminActions): readonly Route[] {
         ...options,
         ...fixed,
       });
-      return outcome.kind === 'accepted' ? json(outcome.accepted) : failure(outcome.status, outcome.error);
+      if (outcome.kind === 'accepted') return json(outcome.accepted);
+      return json({ error: outcome.error, reason: outcome.reason }, outcome.status);
     },
   });
   return [route('accept-loss', {}), route('assess-loss', { isDryRun: true })];

@@ -141,6 +141,11 @@ describe('the metadata quorum', () => {
       await stage.topic('single', { partitions: null, replicationFactor: null, assignments: [[4]] });
       expect([whyNot(1), whyNot(4)]).toEqual([null, 'single-0 would have no in-sync replica']);
 
+      // The CLI of 0.7.0 does not ask for the reason, and matches the text.
+      const alive = { errorCode: 42, errorMessage: 'broker 4 is alive; stop it first', reason: '' };
+      expect(await cluster.wait(client.any(API_TABLE.unregisterBroker.schema, { brokerId: 4 }))).toMatchObject(alive);
+      await expect(cluster.wait(admin.unregisterBroker(4))).rejects.toMatchObject({ reason: 'broker-alive' });
+
       cluster.kill(3);
       cluster.kill(4);
       await untilFenced(cluster, 3);

@@ -106,7 +106,9 @@ describe('accepting loss', () => {
       acceptLoss: (topic, index) => {
         asked.push([topic, index]);
         return Promise.resolve(
-          index === 0 ? { kind: 'accepted', accepted } : { kind: 'refused', status: 409, error: 'node 2 leads it' },
+          index === 0
+            ? { kind: 'accepted', accepted }
+            : { kind: 'refused', status: 409, error: 'node 2 leads it', reason: 'no-loss' },
         );
       },
     };
@@ -122,7 +124,7 @@ describe('accepting loss', () => {
     expect(await post({})).toEqual({ status: 200, json: accepted, asked: [['orders', 0]] });
     expect(await post({ target: path.replace('0', '3') })).toMatchObject({
       status: 409,
-      json: { error: 'node 2 leads it' },
+      json: { error: 'node 2 leads it', reason: 'no-loss' },
     });
   });
 

@@ -115,6 +115,7 @@ describe('a replica that cannot be rebuilt', () => {
       expect(await accept(alone)).toMatchObject({
         status: 409,
         error: `node ${alone} leads it: there is no loss to accept`,
+        reason: 'no-loss',
       });
       const path = damage(stage, alone, 't');
       const [other = 0] = cluster.numbers().filter((number) => number !== alone);

@@ -125,6 +125,7 @@ function peers(node: ObservedNode): readonly Result[] {
     )
     .map((broker) => ({
       severity: 'error',
+      peer: broker.node,
       message: `no connection to node ${broker.node} at ${formatAddress(broker.peer)}`,
       fix: `start node ${broker.node}, or correct its advertised.host and open its peer port to the other nodes; ${otherwise(broker.node)}`,
     }));

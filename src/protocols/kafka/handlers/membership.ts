@@ -24,7 +24,7 @@ export function membershipHandlers(options: Options): readonly ApiHandler[] {
   return [
     apiHandler(API_TABLE.addRaftVoter, async (request) => respond(await changeVoter(options, 'add', request))),
     apiHandler(API_TABLE.removeRaftVoter, async (request) => respond(await changeVoter(options, 'remove', request))),
-    apiHandler(API_TABLE.unregisterBroker, async ({ brokerId }) => respond(await unregister(options, brokerId))),
+    apiHandler(API_TABLE.unregisterBroker, async (request) => respond(await unregister(options, request))),
   ];
 }
 
@@ -70,11 +70,15 @@ async function assign({ commands }: Options, command: ChangeVoter, timeout: Mill
   return outcome.kind === 'answer' ? resultCode(outcome.answer) : unanswered(outcome);
 }
 
-async function unregister({ commands, untilApplied }: Options, brokerId: number): Promise<Result> {
+async function unregister(
+  { commands, untilApplied }: Options,
+  { brokerId, includeReason }: { readonly brokerId: number; readonly includeReason: boolean },
+): Promise<Result & { readonly reason?: string }> {
   if (brokerId < 0) return failure('BROKER_ID_NOT_REGISTERED', `broker id ${brokerId} is negative`);
   const node = nodeId(brokerId);
   const outcome = await commands.submit({ kind: 'unregister-broker', node }, TIMEOUT);
   if (outcome.kind !== 'answer') return unanswered(outcome);
   if (outcome.answer.kind === 'done') await untilApplied(({ brokers }) => !brokers.has(node), TIMEOUT);
+  else if (includeReason) return { ...resultCode(outcome.answer), reason: outcome.answer.refusal.reason };
   return resultCode(outcome.answer);
 }
