@@ -1,14 +1,14 @@
 /**
  * The vitest projects. A test's path alone decides its project, and so its tier.
  *
- *                    `npm test`                               `*.slow.test.ts`, in `npm run test:all`
- *   simulated        unit         every other file            slow
- *                    properties   *.property.test.ts
- *                    tools        test/tools
- *   real processes   e2e          test/e2e, test/package      drills
+ *   path                     `npm test`    if named *.slow.test.ts, in `npm run test:all`
+ *   test/e2e, test/package   e2e           drills
+ *   test/tools               tools         drills
+ *   *.property.test.ts       properties    slow
+ *   any other                unit          slow
  *
- * Only CI runs `browser`, which is test/e2e/console. Files with real processes run one after the other.
- * The others share a process, because the product has no module state.
+ * Only CI runs `browser`, which is test/e2e/console. It, `e2e` and `drills` start real processes, and run one file after the other.
+ * Files are not isolated from each other, because the product has no module state.
  *
  * With `TEST_BUILD=1`, as under `npm run check`, tests import the product from dist/lib. Node then loads it directly. Through vitest,
  * each module is transformed first and each use of an import is a getter call, which together double the CPU time of a simulation.
@@ -60,7 +60,7 @@ const common = {
 /** A file belongs to the first project whose pattern matches it. */
 const projects = [
   { name: 'browser', pattern: 'test/e2e/console/**/*.test.ts', options: real },
-  { name: 'drills', pattern: 'test/{e2e,package}/**/*.slow.test.ts', options: { ...real, maxConcurrency: 2 } },
+  { name: 'drills', pattern: 'test/{e2e,package,tools}/**/*.slow.test.ts', options: { ...real, maxConcurrency: 2 } },
   { name: 'e2e', pattern: 'test/{e2e,package}/**/*.test.ts', options: real },
   { name: 'slow', pattern: 'test/**/*.slow.test.ts', options: simulated },
   { name: 'tools', pattern: 'test/tools/**/*.test.ts', options: simulated },

@@ -65,6 +65,7 @@ const fastStages = [
 const slowStage = [
   [
     online(npm('drivers:install', 'drivers:install')),
+    tests('drills', 'test/tools/'),
     tests('drills', 'test/e2e/'),
     online(tests('drills', 'test/package/')),
     // After the real processes, whose timeouts suffer when two simulations share the cores with them.
