@@ -62,7 +62,7 @@ function foundersFile(dataDir: string): string {
 
 function withAddedFlags(dataDir: string, cluster: LocalCluster): LocalCluster {
   const known = readJson(foundersFile(dataDir)) as { clusterId?: string; founders?: unknown } | null;
-  const founders = known?.clusterId === cluster.clusterId ? known.founders : null;
+  const founders = known !== null && known.clusterId === cluster.clusterId ? known.founders : null;
   if (!Array.isArray(founders)) return cluster;
   return {
     ...cluster,
