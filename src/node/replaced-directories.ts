@@ -60,7 +60,7 @@ export function replacedRefusal(
   return {
     message: `the cluster was recovered without ${dataDirectory}, and another data directory has since replaced it as node ${node}`,
     next:
-      'leave this node stopped. Nothing was deleted, and `flotilla log-dump` reads records that only this directory has. ' +
+      'leave this node stopped. Nothing was deleted, and `flotilla log dump` reads records that only this directory has. ' +
       'To use the machine again, start it with an empty data.dir and an unused node.id',
   };
 }
