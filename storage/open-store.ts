@@ -54,7 +54,7 @@ export interface StoreLimits {
   readonly segmentLagMs: number;
   /** They also do when they take this much memory. See `data/lagging-logs.ts`. */
   readonly laggingBytesMax?: number | undefined;
-  /** flush=always: in a journal round of this size, large batches are synced in their segments (`log/reference-policy.ts`). */
+  /** flush=always: in a journal round of this size, large batches are synced in their segments (`log/write/reference-policy.ts`). */
   readonly referenceBytesMin: number;
   readonly holeSearch?: HoleSearchLimits;
 }

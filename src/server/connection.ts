@@ -442,6 +442,10 @@ export class ClientConnection implements ConnectionInfo {
     return this.input.length + (this.#session.partialBytes?.() ?? 0);
   }
 
+  get #waitsForQuota(): boolean {
+    return this.meter?.isWaiting === true && this.meter.waitsForBuffer !== true;
+  }
+
   get #hasUnstartedRequests(): boolean {
     const hasInput = this.#next !== null || (this.#isWaiting && this.#bufferedBytes > 0);
     return hasInput || this.#session.hasQueued?.() === true;
@@ -450,7 +454,7 @@ export class ClientConnection implements ConnectionInfo {
   readonly #observeGone = (): GoneClient => ({
     progress: this.#startedRequests + this.work.finished,
     waitedMs: this.budget.waitedMs + Scheduler.of(this.#options.shared.clock).replication.waitedMs,
-    isThrottled: this.meter?.isWaiting === true && this.meter.waitsForBuffer !== true,
+    isThrottled: this.#waitsForQuota,
   });
 
   readonly #onGoneDeadline = (): void => {
@@ -571,7 +575,7 @@ export class ClientConnection implements ConnectionInfo {
   #chargeNext(): void {
     if (this.#nextBytes > 0 || this.#cause !== null) return;
     // Like the read-ahead, the small requests of many throttled connections must not keep the memory full.
-    const free = this.meter?.isWaiting === true && this.meter.waitsForBuffer !== true ? UNPAUSED_BYTES : 0;
+    const free = this.#waitsForQuota ? UNPAUSED_BYTES : 0;
     this.#nextBytes = Math.max(0, this.#session.sizeOf(this.#next) - free);
     this.account.hold(this.#nextBytes);
   }

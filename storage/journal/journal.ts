@@ -8,7 +8,7 @@
  * - One round at a time: when a record is written, all rounds before it are durable. So only the last round can be torn.
  * - A failed write or sync ends the process (`fatal`): what the kernel still has is unknown. A full disk does not: the
  *   round waits, and is written again over the same bytes, or into a spare file with the same sequences.
- * - A held record, and everything after it, waits until it is resolved (`log/segment-references.ts`). A reference counts with the
+ * - A held record, and everything after it, waits until it is resolved (`log/write/segment-references.ts`). A reference counts with the
  *   size of its batch, because recovery has to read that batch.
  * - Beyond twice `checkpointBytes` not covered by a checkpoint, rounds wait, except for what a running checkpoint needs.
  */
