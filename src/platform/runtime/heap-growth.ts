@@ -4,9 +4,8 @@
  *   live heap + external memory ──▶ limit = live × (1 + percent / 100)      V8 computes it after each full collection
  *
  * Batches are external memory, which counts for that limit, and a node's live heap is so small (10 MB) that V8's own
- * factor leaves room for about 15 MB of them: a stream causes one full collection per 15 MB, and these cost half of the
- * CPU (measured with 320 MB to each of three nodes: 51 to 87 collections a node, 10 to 12 CPU seconds per GB; with
- * 128 MiB of room 9 collections, 8 seconds). Without a stream, that room only fills with garbage.
+ * factor leaves room for about 15 MB of them: a stream then causes one full collection per 15 MB. Without a stream, more room only
+ * fills with garbage. docs/internals/runtime.md has the measurements.
  *
  * The flags that set the first limit are read when the heap is made, before any script runs. The growing factors are read
  * whenever a generation is resized, so a node can set them however it was started.
