@@ -223,6 +223,17 @@ describe('documents', () => {
     expect(Object.fromEntries(listed)).toEqual(Object.fromEntries(all));
   });
 
+  it('and the messages of the source name commands that exist', () => {
+    const known = buildProgram(() => undefined).commands.map((each) => each.name());
+    const sources = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
+      .filter((path) => path.endsWith('.ts'))
+      .map((path) => `src/${path}`);
+    const named = [...sources, ...documents()].flatMap((path) => read(path).match(/(?<=`flotilla )[a-z][\w-]*/g) ?? []);
+    expect(named).toContain('doctor');
+    // The CLI expands these two before it parses the command.
+    expect(named.filter((name) => ![...known, 'status', 'quorum'].includes(name))).toEqual([]);
+  });
+
   it('docs/reference/cli.md has every exit code', () => {
     const rows = rowsUnder(read('docs/reference/cli.md'), '| exit code | meaning |');
     expect(rows.map((each) => Number(each.split('|')[1]))).toEqual(Object.values(EXIT));
