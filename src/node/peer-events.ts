@@ -1,4 +1,4 @@
-/** Passes the peer transport's messages, calls and connection events to the parts that need them. */
+/** Builds the calls between nodes, and passes the peer transport's messages and events to the parts that need them. */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { BrokerLife } from '../cluster/controller/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';

@@ -73,7 +73,7 @@ export function orderServices(node: OrderedNode, own: PrivateServices): readonly
     { onImage: (image, changes) => warnAboutTopics(node, image, changes) },
     node.heldNames,
     { onImage: (_image, changes) => deleteOffsets(node, changes) },
-    // It starts before the listeners, in the node.
+    // `start-sequence.ts` starts it before the listeners.
     { onImage: (image) => node.security.onImage(image), stop: () => node.security.stop() },
     // Before hosting: a partition asks whether a backup holds it.
     node.backups,

@@ -6,6 +6,9 @@
  * ```
  * The directory tree is the only state. An operator may delete an entry while the node runs. The node deletes only one whose name has
  * `until-<end>.<term>` before its reason, once its log has been rebuilt up to that position.
+ *
+ * A suffix is copied to `<entry>.tmp`, synced and renamed before its truncation enters the journal. A crash therefore leaves the
+ * records in the log, the quarantine or both.
  */
 import { millis } from '../../raft/index.ts';
 import type { LogPosition } from '../../raft/index.ts';

@@ -4,6 +4,7 @@
  * A value is a tag and its content; lengths are varints. A container is followed by its items. An object that occurs again is
  * written as a reference to its number in order of first occurrence, which keeps shared objects shared and allows cycles.
  * Equal values with equal insertion order have equal bytes, which the state hash relies on.
+ * Typed arrays are stored in the host's byte order.
  */
 export const Tag = {
   Undefined: 0,

@@ -1,6 +1,9 @@
 /**
  * Forgets idle producers, also across restarts. The log does not say when a batch was appended, and clients choose its timestamp,
  * so each replica stores a few marks of its own: everything below this offset had been appended by that time.
+ *
+ * An expired producer can return: for one more period on a replica that is copied anew, and for 15 minutes after a crash within
+ * 30 s of its expiry.
  */
 import { offset } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
