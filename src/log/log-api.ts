@@ -152,7 +152,8 @@ export function logApi(group: ReplicatedGroup): LogCalls {
       const batch = await lookups.find(offset, options.signal);
       if (batch === null || offset < ledger.trimmedBefore) throw trimmedError(group, offset);
       const data = batch.entries[offset - batch.base];
-      return data === undefined ? null : entryAt(batch, offset - batch.base, Buffer.from(data));
+      // The caller may keep it, or lay a typed array over it, so it gets memory of its own.
+      return data === undefined ? null : entryAt(batch, offset - batch.base, Buffer.from(new Uint8Array(data).buffer));
     },
 
     read: (options: ReadOptions = NO_OPTIONS) =>

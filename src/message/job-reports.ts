@@ -1,4 +1,5 @@
 /** What workers report about a job, as clients, nodes and dead letters represent it: errors, results and progress. */
+import { keptCopy } from '../../storage/batch/index.ts';
 
 export const REPORT_LIMITS = {
   /** Encoded bytes. */
@@ -51,7 +52,7 @@ const UNDEFINED = Buffer.of(0);
 
 const view = (bytes: ArrayBufferView): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 const tagged = (kind: ReportedValue['kind'], text: string): Buffer =>
-  Buffer.from(String.fromCharCode(VALUE_KINDS.indexOf(kind)) + text);
+  keptCopy(String.fromCharCode(VALUE_KINDS.indexOf(kind)) + text);
 
 /** Never splits a character. */
 export function truncated(text: string, bytesMax: number): string {
@@ -82,7 +83,7 @@ export function encodeReport(field: 'result' | 'progress', value: unknown): Uint
     throw new TypeError(`${field} must have at most ${REPORT_LIMITS[field]} bytes, got ${size}`);
   return typeof body === 'string'
     ? tagged('json', body)
-    : Buffer.concat([Buffer.of(VALUE_KINDS.indexOf('bytes')), body]);
+    : keptCopy(Buffer.concat([Buffer.of(VALUE_KINDS.indexOf('bytes')), body]));
 }
 
 /** Stands in for a result that cannot be stored. */

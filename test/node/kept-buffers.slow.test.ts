@@ -1,10 +1,15 @@
-/** Wherever messages wait, in a node or in the client, their bytes pin no slab of Node's buffer pool. */
+/** Wherever messages wait, in a node, the client or an embedded log, their bytes pin no slab of Node's buffer pool. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { startCluster } from '../../chaos/testing.ts';
 import { AmqpClient } from '../../chaos/wire/amqp-client.ts';
+import { headOf } from '../../src/client/api/topics/fetch-buffer.ts';
 import { PROTOCOLS } from '../../src/config/index.ts';
+import { connectLogOn } from '../../src/log/remote/index.ts';
+import { sleep } from '../../src/platform/ports/index.ts';
 import { tableOf, textField } from '../../src/protocols/amqp/codec/field-table.ts';
+import { encodeProperties, property } from '../../src/protocols/openwire/codec/properties.ts';
+import { SimMachines } from '../log/machine/sim-machines.ts';
 import { DRIVERS } from '../protocols/conformance/drivers.ts';
 import { watchPool } from './pool-watch.ts';
 
@@ -45,7 +50,11 @@ async function startNode() {
     await cluster.until(() => replies.length > methods.length, 10_000, 'the replies');
     expect(replies.filter((name) => !name.endsWith('-ok'))).toEqual([]);
     return (exchange, routingKey) => (body) => {
-      const properties = { messageId: Buffer.from(body.slice(0, 80)), headers: tableOf({ h: textField(body) }) };
+      const headers = tableOf({
+        text: textField(body),
+        number: { type: 'l', value: BigInt(Number.parseInt(body, 10)) },
+      });
+      const properties = { messageId: Buffer.from(body.slice(0, 80)), headers };
       wire.send(1, 'basic.publish', { exchange, routingKey }, { properties, body: Buffer.from(body) });
     };
   };
@@ -105,7 +114,10 @@ it('an open OpenWire transaction', async () => {
   const { logIn, pass } = await startNode();
   const { wire } = await logIn('openwire');
   const transactionId = wire.begin();
-  await expectNothingPinned(pass, (body) => wire.send(wire.message('q', body, { transactionId })));
+  await expectNothingPinned(pass, (body) => {
+    const properties = encodeProperties([property('text', 'string', body), property('number', 'int', body.length)]);
+    wire.send(wire.message('q', body, { transactionId, properties, correlationId: body.slice(0, 80) }));
+  });
 });
 
 async function startClient() {
@@ -133,6 +145,7 @@ it('sends that wait in the client for a node', async () => {
   await expectNothingPinned(pass, (body) => {
     const options = { key: body.slice(0, 100), headers: { header: body.slice(0, 200) } };
     sends.push(Promise.allSettled([queue.send(body, options), client.produce('t', body, options)]));
+    sends.push(Promise.allSettled([queue.send(body, { dedupeId: body.slice(0, 20) })]));
   });
 });
 
@@ -141,4 +154,52 @@ it('records that wait in a consumer', async () => {
   await cluster.until(client.produce('t', 'first'));
   await cluster.until(client.consume('t', never, { group: 'g' }));
   await expectNothingPinned(pass, (body) => cluster.until(client.produce('t', body)));
+});
+
+it('records that a congested consumer keeps of a fetch', async () => {
+  const kept = [];
+  await expectNothingPinned(
+    () => undefined,
+    (body) => kept.push(headOf([{ key: null, value: Buffer.from(body), headers: [] }], 1)),
+  );
+  expect(kept).toHaveLength(COUNT);
+});
+
+it('results and errors that wait in a worker for a node', async () => {
+  const { cluster, client, pass } = await startClient();
+  const queue = await cluster.until(client.queue('q', { keepResults: '1h' }));
+  const held = [];
+  queue.work(() => new Promise((resolve, reject) => held.push({ resolve, reject })), { concurrency: 3 * COUNT });
+  await cluster.until(Promise.all(Array.from({ length: 3 * COUNT }, () => queue.send('job'))));
+  await cluster.until(() => held.length === 3 * COUNT);
+  cluster.kill(1);
+  await expectNothingPinned(pass, (body) => {
+    held.pop().resolve(body);
+    held.pop().resolve(Buffer.from(body));
+    held.pop().reject(new Error(body));
+  });
+});
+
+function simLogs() {
+  const nodes = new SimMachines('kept', 1, {});
+  return { nodes, pass: (ms) => nodes.run(sleep(nodes.ports(1).clock, ms)) };
+}
+
+it('entries of an embedded log that its user keeps', async () => {
+  const { nodes, pass } = simLogs();
+  const log = await nodes.open(1);
+  const kept = [];
+  await expectNothingPinned(pass, async (body) =>
+    kept.push(await nodes.run(log.get(await nodes.run(log.append(Buffer.from(body)))))),
+  );
+  expect(kept.map(({ data }) => String(data))).toEqual(BODIES);
+});
+
+it("results in the sessions of an embedded log's clients", async () => {
+  const { nodes, pass } = simLogs();
+  await nodes.start(1, { initial: () => ({}), apply: (_state, body) => ({ body }) });
+  await expectNothingPinned(pass, async (body) => {
+    const client = await nodes.run(connectLogOn(nodes.ports(9), { servers: ['node1:7000'] }));
+    expect(await nodes.run(client.submit(body))).toEqual({ body });
+  });
 });

@@ -1,4 +1,5 @@
 /** Sends the settlements of one turn in one request, and retries those without a definite result on other nodes. */
+import { keptCopy } from '../../../storage/batch/index.ts';
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import { REPORT_LIMITS } from '../../message/index.ts';
 import type { ErrorDetails } from '../../message/index.ts';
@@ -64,7 +65,7 @@ export class Settler {
     if (report === undefined || report instanceof Uint8Array) this.#waiting.push(settlement as PendingSettlement);
     else {
       const stack = this.#kafka.ports.sendsStacks === true ? report.stack : null;
-      this.#waiting.push({ ...settlement, report: Buffer.from(JSON.stringify({ ...report, stack })) });
+      this.#waiting.push({ ...settlement, report: keptCopy(JSON.stringify({ ...report, stack })) });
     }
     this.#schedule();
   }

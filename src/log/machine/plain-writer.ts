@@ -1,4 +1,5 @@
 /** Encodes plain data (`plain-format.ts`). It does not recurse and can pause between items, so a state of any size and depth streams. */
+import { allocKept } from '../../../storage/batch/index.ts';
 import { BINARY_TYPES, NotPlainError, Tag } from './plain-format.ts';
 
 /** A container whose items are being written. A map has two items for each entry. */
@@ -24,7 +25,7 @@ const PATH_STEPS_MAX = 12;
 
 export class PlainWriter {
   readonly #strict: boolean;
-  #buffer = Buffer.allocUnsafe(INITIAL_BYTES);
+  #buffer = allocKept(INITIAL_BYTES);
   #position = 0;
   #name = '';
   #stack: Frame[] = [];
@@ -48,7 +49,7 @@ export class PlainWriter {
       this.#value(value);
       this.#run(bytesMax + 1);
       if (this.#position > bytesMax) return null;
-      const bytes = Buffer.allocUnsafe(this.#position);
+      const bytes = allocKept(this.#position);
       this.#buffer.copy(bytes, 0, 0, this.#position);
       return bytes;
     } finally {
@@ -77,7 +78,7 @@ export class PlainWriter {
     this.#root = null;
     if (this.#stack.length > 0) this.#stack = [];
     if (this.#numbers.length > 0) this.#numbers = [];
-    if (this.#buffer.length > KEPT_BYTES) this.#buffer = Buffer.allocUnsafe(INITIAL_BYTES);
+    if (this.#buffer.length > KEPT_BYTES) this.#buffer = allocKept(INITIAL_BYTES);
   }
 
   #run(limit: number): void {

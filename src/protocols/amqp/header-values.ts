@@ -3,6 +3,7 @@
  * Numbers and booleans become their text, tables and arrays JSON. The wire types are kept apart, to restore the exact value.
  */
 import { isUtf8 } from 'node:buffer';
+import { keptCopy } from '../../../storage/batch/index.ts';
 import type { Arguments, ArgumentValue } from '../../queue/routing/index.ts';
 import { DEPTH_MAX, INTEGER_TYPES, isIntegerType, textField, VOID } from './codec/field-table.ts';
 import type { Field, Table } from './codec/field-table.ts';
@@ -49,7 +50,7 @@ export function argumentsOf(table: Table): Arguments {
 export function headerValueOf(field: Field): Buffer | null {
   if (field.type === 'S' || field.type === 'x' || field.type === 'V') return field.value;
   const value = plain(field);
-  return Buffer.from(typeof value === 'string' ? value : JSON.stringify(value));
+  return keptCopy(typeof value === 'string' ? value : JSON.stringify(value));
 }
 
 function decimalOf(text: string): Field | null {

@@ -2,6 +2,7 @@
 import { API_TABLE, QUEUE_LIMITS } from '../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../kafka-wire/index.ts';
 import { HEADER_LIMITS, HEADERS, headerText } from '../../../message/index.ts';
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { ClientError, refuseUnlessOk } from '../../client-error.ts';
 import { Deadlines } from '../../deadlines.ts';
@@ -48,7 +49,7 @@ export function onlyIdHeaders(options: DedupeOptions): RecordHeader[] | null {
   // UTF-8 has one replacement for all lone surrogates, so different ids would become one.
   if (LONE_SURROGATE.test(id)) throw invalid('dedupeId', 'well-formed text', id);
   for (const name in options) if (name !== 'dedupeId' && name !== 'key') return null;
-  return id.length > SHORT_ID ? null : [{ key: HEADERS.dedupeId, value: Buffer.from(id) }];
+  return id.length > SHORT_ID ? null : [{ key: HEADERS.dedupeId, value: keptCopy(id) }];
 }
 
 /** A node from before job ids reports them as it would a misspelt header. */

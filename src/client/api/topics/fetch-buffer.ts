@@ -4,6 +4,7 @@
  * Partitions keep whole fetches until the buffer is full. If it stays full, slow or failing partitions hold it. A partition with
  * nothing to do is then fetched all the same, and keeps as much as fits its share of a reserve.
  */
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import { bytesOf } from '../../open-batches.ts';
@@ -13,7 +14,7 @@ const RESERVE_BYTES = 32 << 20;
 /** Handlers that keep up make room sooner, and then nothing is fetched twice. */
 const CONGESTED_MS = 500;
 
-const copyOf = (bytes: Uint8Array | null): Uint8Array | null => bytes && Buffer.from(bytes);
+const copyOf = (bytes: Uint8Array | null): Uint8Array | null => bytes && keptCopy(bytes);
 
 /** Copies the first records, up to `bytesMax` and at least one. A fetched record would keep its whole response in memory. */
 export function headOf(records: readonly LogRecord[], bytesMax: number): readonly LogRecord[] {

@@ -1,5 +1,6 @@
 /** A map of Java values, as in a message's properties. Each value is converted to and from the bytes that a record header holds. */
 import { isUtf8 } from 'node:buffer';
+import { keptCopy } from '../../../../storage/batch/index.ts';
 import { DataReader, DataWriter } from './data.ts';
 import { fromJavaText, toJavaText } from './java-text.ts';
 
@@ -72,8 +73,8 @@ function readEncoded(reader: DataReader, code: number, depth: number): Buffer {
 
 function headerValue(code: number, encoded: Buffer): Buffer | null {
   if (code === CODE.null) return null;
-  if (code < CODE.string) return Buffer.from(scalarText(code, encoded));
-  return Buffer.from(TYPES[code] === 'string' ? fromJavaText(encoded) : encoded);
+  if (code < CODE.string) return keptCopy(scalarText(code, encoded));
+  return keptCopy(TYPES[code] === 'string' ? fromJavaText(encoded) : encoded);
 }
 
 /** The values are copies. Text says what is wrong with the map. */
