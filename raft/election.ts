@@ -248,6 +248,8 @@ export function onVote(state: CoreState, from: NodeId, message: Vote): void {
     const { role } = state;
     if (role.kind === 'follower' && role.electionAt !== null)
       role.electionAt = millis(state.now + role.electionTimeout);
+    // Its own pre-vote could still succeed, and would depose the leader that this vote elects.
+    if (role.kind === 'prospective') becomeFollower(state, null);
   }
   sendInTerm(state, from, { kind: 'vote-reply', term: state.term, granted });
 }
