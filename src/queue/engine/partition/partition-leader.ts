@@ -582,6 +582,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   #serve(): void {
     if (this.#seal !== null || this.state.applied < this.partition.logEnd) return;
+    // A served subscription skips this leader's records, so it would miss a verdict that was decided before and is not appended yet.
+    if (this.#unwritten.some(({ kind }) => kind === 'dedupe')) return;
     for (const stored of this.state.subscriptions.values()) {
       if (stored.cursor !== null || this.#served.has(stored.group)) continue;
       const subscription = new LedSubscription(this, stored, this.#options.policyOf(stored.group));
