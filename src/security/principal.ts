@@ -41,9 +41,10 @@ export function userName(principal: Principal): string {
   return principal.slice('User:'.length);
 }
 
-/** The host of `host:port`, as it is written. */
+/** The host of `host:port`, without the brackets of an IPv6 address. */
 export function hostOf(remote: string): string {
-  return remote.slice(0, remote.lastIndexOf(':'));
+  const end = remote.lastIndexOf(':');
+  return remote.startsWith('[') ? remote.slice(1, end - 1) : remote.slice(0, end);
 }
 
 /** @param remote `host:port` */
