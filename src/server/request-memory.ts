@@ -293,6 +293,11 @@ export class RequestMemory {
     return this.#ordinary.bytes + this.large.bytes;
   }
 
+  /** Of the pool for ordinary requests. */
+  get isFull(): boolean {
+    return this.#ordinary.bytes >= this.#ordinary.max;
+  }
+
   /** Connections that are not being read for lack of memory. */
   get waiting(): number {
     return this.#ordinary.waiting.size + this.large.waiting.size;

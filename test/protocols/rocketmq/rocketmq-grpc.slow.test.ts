@@ -78,6 +78,52 @@ it('an overloaded node refuses a send that has waited beyond its deadline, but n
     expect(scheduler.stats.refused).toBe(1);
   }));
 
+it('while the response memory is full, a receive gets one message instead of a batch', () =>
+  story({}, async ({ stage, connect, node }) => {
+    await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
+    const [producer, consumer] = [await connect(), await connect()];
+    for (const body of ['a', 'b', 'c', 'd']) await producer.send(body);
+    const { responses } = node.clients;
+    responses.note(3 * responses.max);
+    expect(shown(await consumer.receive())).toEqual(['a#1']);
+    responses.note(-3 * responses.max);
+    expect(shown(await consumer.receive())).toEqual(['b#1', 'c#1', 'd#1']);
+  }));
+
+it.each([
+  { heldMib: 0, refused: 0 },
+  { heldMib: 128, refused: 24 },
+])(
+  'a busy node that holds $heldMib MiB of requests refuses $refused of 40 receives, and no send',
+  ({ heldMib, refused }) =>
+    story({}, async ({ stage, cluster, connect, node }) => {
+      const { http2 } = node.options.ports;
+      const serve = http2.serve.bind(http2);
+      const input = [];
+      let parse;
+      vi.spyOn(http2, 'serve').mockImplementationOnce((connection, options) => {
+        const handler = serve(connection, options);
+        parse = () => handler.onData(Buffer.concat(input));
+        return { ...handler, onData: (chunk) => input.push(chunk) };
+      });
+      await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
+      const client = await connect();
+      const polls = Array.from({ length: 40 }, () => client.poll());
+      const messages = [{ topic, body: Buffer.from('a'), systemProperties: { messageId: 'id' } }];
+      const sent = client.open('SendMessage', { messages });
+      await cluster.run(100);
+      const others = node.clients.requests.open({ resume() {}, evict() {} });
+      for (let count = 0; count < heldMib; count += 1) others.hold(1 << 20);
+      const release = starve(node.clients.connections.list().find(({ protocol }) => protocol !== 'kafka').budget);
+      parse();
+      others.releaseAll();
+      release();
+      const trailers = await cluster.wait(Promise.all(polls.map(({ ended }) => ended)));
+      expect(trailers.filter((each) => each['grpc-status'] === '8')).toHaveLength(refused);
+      expect((await client.finish(sent)).code).toBe('OK');
+    }),
+);
+
 it("a push consumer's messages are retried, dead-lettered, and released when it goes silent", () =>
   story({}, async ({ cluster, connect, configure }) => {
     await configure({ 'queue.order': 'key', 'queue.delivery.limit': '2', 'queue.retry.schedule': '3s' });

@@ -33,6 +33,8 @@ const DECODED_FACTOR = 8;
 const BUFFERED_BYTES_MAX = 64 << 20;
 /** Calls that wait for the first login. */
 const LOGIN_CALLS_MAX = 64;
+/** While the request memory is full, a connection with so many bytes that wait for their turn gets no further poll. */
+const WAITING_BYTES_MAX = 64 << 10;
 const SWEEP = millis(20_000);
 /** node:http2 passes its input on over several turns of the event loop. After so many without any, it has none left. */
 const QUIET_TURNS = 8;
@@ -235,6 +237,9 @@ export class GrpcSession implements Session<Step> {
       return call.fail(UNKNOWN);
     if (connection.hasHungUp && delivers(method)) return call.abandon();
     if (this.#services === null && this.#calls.size >= LOGIN_CALLS_MAX) return call.fail(OVERLOADED);
+    // One read can open hundreds of calls, so pausing the socket comes too late.
+    const isCrowded = this.#partialBytes >= WAITING_BYTES_MAX && this.#server.node.clients.requests.isFull;
+    if (isCrowded && method.traffic === 'consume') return call.fail(OVERLOADED);
     const waitedMsBefore = this.#waitedMsBefore;
     const incoming: Incoming = { call, method, waitedMsBefore, isAuthenticated: false, messages: 0, hasEnded: false };
     const onInput = (chunk: Buffer | null): void => {

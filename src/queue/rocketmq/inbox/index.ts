@@ -219,7 +219,9 @@ export class Inbox {
       else void this.#consumer?.settle(delivery, { kind: 'ack', filtered: true, mayLinger: true });
     }
     this.#skipCredit = this.#gathered.length > 0 ? 0 : Math.min(this.#skipCredit + deliveries.length, SKIP_CREDIT_MAX);
-    if (this.#missing() === 0 || this.#gathered.length >= CREDIT_MAX) return this.#distribute();
+    // Gathered messages do not count as unsent, so a congested connection would get credit for one after the other.
+    const gatheredMax = this.#options.connection.congestion === 'none' ? CREDIT_MAX : 1;
+    if (this.#missing() === 0 || this.#gathered.length >= gatheredMax) return this.#distribute();
     this.updateCredit();
     if (this.#gathered.length === 0 || this.#gathering !== null) return;
     const gathering = this.#clock.setTimer(GATHER, () => this.#distribute());
