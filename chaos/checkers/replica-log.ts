@@ -68,6 +68,8 @@ function producerOf(header: BatchHeader, batch: Uint8Array): BatchProducer | nul
 /** Reads from log start to log end; the world must run meanwhile. */
 export async function readWholeLog(replica: Replica): Promise<WholeLog> {
   const { logStart: start, logEnd: end } = replica.log;
+  // Taken with the end, because the log may grow during the read.
+  const { highWatermark } = replica;
   const batches: LoggedBatch[] = [];
   await eachBatch(replica, ({ base, end: next, term }, its) => {
     const header = readBatchHeader(its);
@@ -77,7 +79,7 @@ export async function readWholeLog(replica: Replica): Promise<WholeLog> {
   });
   // A read skips what is trimmed meanwhile.
   if (replica.log.logStart !== start) return readWholeLog(replica);
-  return { start, end, highWatermark: replica.highWatermark, batches };
+  return { start, end, highWatermark, batches };
 }
 
 export interface LoggedRecords {

@@ -1,12 +1,15 @@
 /** Logs in which something was planted are told apart from those that are as they should be. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { judgeIndexes, judgeKnownProducers, judgeTerms } from '../../../chaos/checkers/derived-state.ts';
 import { judgeProducers } from '../../../chaos/checkers/producer-batches.ts';
+import { readWholeLog } from '../../../chaos/checkers/replica-log.ts';
 import type { LoggedBatch, WholeLog } from '../../../chaos/checkers/replica-log.ts';
 import { compareLogs } from '../../../chaos/checkers/whole-logs.ts';
 import { byteCount, offset, term } from '../../../raft/index.ts';
 import type { CoreState } from '../../../raft/index.ts';
+import { Producer } from '../../../src/client/index.ts';
 import { ProducerState } from '../../../src/partition/producers/producer-state.ts';
+import { tell } from '../../rigs/story.ts';
 
 function batch(base: number, end: number, extra: Partial<LoggedBatch> = {}): LoggedBatch {
   return { base, end, term: 1, sum: base, crc: base, producer: null, ...extra };
@@ -137,3 +140,23 @@ describe('logs of two replicas', () => {
     compareLogs('t-0', one, { node: 2, log: shorter });
   });
 });
+
+it('a log that grows while it is read is compared only as far as it was read', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1]] });
+    const producer = new Producer(cluster.client('writer'), { acks: 'all' });
+    const send = () => cluster.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.from('a') }));
+    await send();
+    const { replica } = cluster.replica(1, 't', 0);
+    const read = replica.log.read.bind(replica.log);
+    let resume;
+    const paused = new Promise((resolve) => (resume = resolve));
+    vi.spyOn(replica.log, 'read').mockImplementationOnce((...given) => paused.then(() => read(...given)));
+    const early = readWholeLog(replica);
+    await send();
+    resume();
+    const [first, second] = [await cluster.wait(early), await cluster.wait(readWholeLog(replica))];
+    expect([first.batches.length, second.batches.length]).toEqual([1, 2]);
+    compareLogs('t-0', { node: 1, log: first }, { node: 2, log: second });
+  }));
