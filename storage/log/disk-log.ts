@@ -460,7 +460,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     if (this.pipeline.stopped) return;
     const isFull = failure.kind === 'full' && !this.offline;
     this.#fail(failure);
-    if (isFull) return this.#environment.full(this);
+    if (isFull) return;
     this.health.halt(failure);
     this.#environment.tails.shrank(this.#tail.reset(this.logEnd));
     void this.pipeline.stop();
@@ -633,5 +633,6 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.holes.wake();
     this.#environment.changed(this);
     this.#environment.failed(this, failure);
+    if (failure.kind === 'full') this.#environment.full(this);
   }
 }

@@ -81,7 +81,7 @@ export interface LogEnvironment {
   /** See `Store.onHoles` and `Store.onRewritten`. */
   holesChanged(log: HostedLog): void;
   rewritten(log: HostedLog, from: number): void;
-  /** The disk has refused a write for want of space: call `log.retry()` when there is some. */
+  /** The disk is full for this log: call `log.retry()` when there is some. */
   full(log: HostedLog): void;
   /** Not null while the disk has less room than it must. */
   fullness(mayUseReserve: boolean): LogFailure | null;

@@ -193,3 +193,24 @@ it('keeps the directory locked while its key-value store cannot be reopened', as
   });
   expect(await endsWithin(rig, 5000, deleted)).toBe(true);
 });
+
+it.each([
+  ['a read', async (log) => log.read(0, { end: log.logEnd, bytesMax: 1e6, atLeastOne: true })],
+  ['a search by time', (log) => log.findTimestamp(0, log.logEnd)],
+])('accepts records again after %s failed for lack of space', async (_name, work) => {
+  const rig = new StoreRig('read without space');
+  const first = await rig.open();
+  const written = await rig.openLog(first, { segmentBytesMax: 300 });
+  for (let base = 0; base < 12; base += 1) await rig.persist(written, { append: [makeBatch(base, 1)] });
+  await rig.run(first.close());
+  rig.kill();
+  const log = await rig.openLog(await rig.open({ openFilesMax: 1 }), { segmentBytesMax: 300 });
+
+  rig.machine.disk.inject({ operation: 'open', path: /\.log$/, error: 'full' });
+  await expect(rig.run(work(log))).rejects.toMatchObject({ failure: { kind: 'full' } });
+
+  await rig.world.runFor(2000);
+  expect(log.refusal('records', 100)).toBeNull();
+  await rig.persist(log, { append: [makeBatch(12, 1)] });
+  expect(await rig.readAll(log)).toHaveLength(13);
+});
