@@ -1,3 +1,4 @@
+/** How the host of a client is written in ACLs, audit lines and descriptions. */
 import { expect, test } from 'vitest';
 import { hostOf } from '../../src/security/index.ts';
 
