@@ -25,6 +25,7 @@ import { Ballots } from './ballots.ts';
 import { Bounds } from './bounds.ts';
 import { ClusterTimes } from './cluster-times.ts';
 import { CommittedLogs } from './committed-logs.ts';
+import { watchCompaction } from './compaction-bound.ts';
 import { judgeCommit, judgeEligible, judgeProposal } from './copies.ts';
 import { CutRecords } from './cut-records.ts';
 import { judgeNewestTerm } from './derived-state.ts';
@@ -309,6 +310,7 @@ export class Invariants {
       this.#restarts.begin(name, replica, this.#lives.has(life));
       this.#cuts.begin(name, replica);
       watchResends(name, replica, (violation) => this.#cluster.world.fail(violation));
+      watchCompaction(name, replica, (violation) => this.#cluster.world.fail(violation));
       if (id !== null) this.#listenToLog(id, replica, seen);
       this.durable.judgeEnd(node, name, replica);
       this.#disks.judgeBegin(node, name, replica);

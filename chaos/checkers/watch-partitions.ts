@@ -27,10 +27,10 @@ export function listenToPartition(markers: MarkerSink, partition: Partition, com
   listenToProduce(markers, partition);
   listenToMarkers(markers, partition);
   const compact = partition.compact.bind(partition);
-  partition.compact = async (limits) => {
+  partition.compact = async (...given) => {
     compacting.add(partition);
     try {
-      return await compact(limits);
+      return await compact(...given);
     } finally {
       compacting.delete(partition);
     }
