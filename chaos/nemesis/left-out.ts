@@ -7,6 +7,7 @@
  *      ─▶ another controller (L1, L8), other leaders (L2), topics can be written to (L3) ─▶ back ─▶ the rest of the end
  * ```
  */
+import { millis } from '../../raft/index.ts';
 import type { CoreState, Random } from '../../raft/index.ts';
 import { ClientError } from '../../src/client/index.ts';
 import { minInsyncReplicas } from '../../src/cluster/metadata/index.ts';
@@ -54,6 +55,8 @@ const ASK_AGAIN_MS = 3000;
 const ASKED_MAX = 20;
 /** So many times as long writes may take until a replica that lags has left its set: some configurations wait 30 s for it. */
 const LAG_PATIENCE = 3;
+/** For requested elections to take effect. */
+const HANDOVER_MS = 1000;
 /** Twenty of the longest election timeouts. */
 const STATIC_MS = 24_000;
 
@@ -77,8 +80,8 @@ export async function leaveOut(
   if (!canSpareOne(cluster, voters)) return;
   if (how === 'graph') return worksInGraph(stage, voters, timeouts, random);
   if (how === 'missed-terms') return voters === 3 ? electsAfterMissedTerms(cluster, timeouts) : undefined;
+  if (how === 'two-brokers') return shrinks(stage, timeouts, random);
   const controller = cluster.controller();
-  if (how === 'two-brokers') return shrinks(stage, controller, timeouts, random);
   const node =
     how === 'stalled' || how === 'one-link' || random.below(2) === 0 ? controller : pick(random, cluster.numbers());
   if (node === null) return;
@@ -185,20 +188,36 @@ function fragileTopics(cluster: SimCluster): readonly string[] {
   return topicsWith(cluster, (partition, topic, image) => minInsyncReplicas(image, topic, partition) < 2);
 }
 
-/** Two brokers that the controller hears do not hear each other: where one leads, the other leaves the set, and writes go on (L3). */
-async function shrinks(
-  { cluster, history }: Stage,
-  controller: number | null,
-  patience: number,
-  random: Random,
-): Promise<void> {
-  const others = cluster.numbers().filter((number) => number !== controller);
-  const one = pick(random, others);
-  const other = pick(
-    random,
-    others.filter((number) => number !== one),
+/** After crashes, the controller often leads every partition, and no cut between other nodes would separate a leader from a follower. */
+async function spreadLeaders({ cluster, groupsBusy }: Stage, patience: number): Promise<void> {
+  const [running] = cluster.nodes();
+  const partitions = [...(cluster.image()?.topicsById.values() ?? [])].flatMap(({ name, partitions: all }) =>
+    all
+      .filter(({ leader, replicas }) => leader !== replicas[0])
+      .map(({ index }) => ({ topic: name, partition: index })),
   );
-  if (controller === null || one === null || other === null) return;
+  if (running === undefined || partitions.length === 0) return;
+  const command = { kind: 'elect-leaders', election: 'preferred', partitions } as const;
+  await cluster.wait(running.node.commands().submit(command, millis(5000)));
+  await cluster.run(HANDOVER_MS);
+  await recovered(cluster, { patience, groupsBusy });
+}
+
+/** Two brokers that the controller hears do not hear each other: where one leads, the other leaves the set, and writes go on (L3). */
+async function shrinks(stage: Stage, patience: number, random: Random): Promise<void> {
+  const { cluster, history } = stage;
+  await spreadLeaders(stage, patience);
+  const controller = cluster.controller();
+  const topics = [...(cluster.image()?.topicsById.values() ?? [])].filter(({ internal }) => !internal);
+  const links = topics
+    .flatMap(({ partitions }) => partitions)
+    .flatMap(({ leader, isr }) => (leader === null ? [] : isr.map((follower) => [leader, follower] as const)));
+  const link = pick(
+    random,
+    links.filter(([leader, follower]) => leader !== follower && leader !== controller && follower !== controller),
+  );
+  if (controller === null || link === null) return;
+  const [one, other] = link;
   const { network } = cluster.world;
   const [left, right] = [cluster.machine(one), cluster.machine(other)];
   network.partition([left], [right]);

@@ -184,7 +184,8 @@ export class TransactionalWriter {
   async #end(transaction: KnownTransaction): Promise<void> {
     const { random, line } = this.#options;
     const draw = random.below(20);
-    if (draw === 0) return this.#vanish(transaction);
+    // Only the last transaction has no successor to abort it, so that the coordinator must time it out.
+    if (draw < (this.#running ? 1 : 10)) return this.#vanish(transaction);
     if (draw < 5) return this.#abort(transaction);
     const judge = line.begins(this.name, 'the commit', this.#producer.identity);
     // Of a transaction that failed the client does not ask for the commit; it is told as unknown all the same.
