@@ -259,3 +259,31 @@ describe('a checkpointed segment that has lost its end', () => {
     expect(reopened.integrity.holes[0].base).toBe(2);
   });
 });
+
+describe('a copy of a segment under a name that no segment has', () => {
+  const pairs = Array.from({ length: 15 }, (_, index) => makeBatch(2 * index, 1, { bytes: 2000, records: 2 }));
+  const names = Array.from({ length: 32 }, (_, base) => base).filter((base) => base % 10 !== 0);
+
+  it.each(names)('costs no record at offset %i', async (base) => {
+    const { rig, store, log, disk } = await opened('stray');
+    for (const batch of pairs) {
+      await rig.persist(log, { append: [batch] });
+      if (log.logEnd === 16) await rig.run(store.checkpoint());
+    }
+    rig.kill();
+    const stray = await rig.run(rig.machine.ports().disk.open(segment(base), 'create'));
+    await rig.run(Promise.resolve(stray.write([disk.cachedBytes(segment(0))], 0)));
+    rig.kill();
+
+    const again = await rig.tryOpen({}, { isRepairable: () => true });
+    let reopened = await rig.openLog(again, SMALL);
+    if (reopened.failure !== null) {
+      expect(reopened.failure.path).toBe(segment(base));
+      await rig.run(again.rebuildLog(GROUP, false));
+      reopened = await rig.openLog(again, SMALL);
+      expect(again.status().quarantine).toHaveLength(1);
+    }
+    expect([reopened.failure, reopened.integrity.holes]).toEqual([null, []]);
+    expect((await rig.readAll(reopened)).map(({ bytes }) => bytes)).toEqual(pairs.map(({ bytes }) => bytes));
+  });
+});

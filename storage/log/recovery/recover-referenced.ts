@@ -47,7 +47,7 @@ export async function recoverReferenced(
   if (last !== undefined) await extendTo(set, last, bases[0] ?? referenced.end, referenced, facts);
   for (const [index, base] of bases.entries()) {
     const follows = set.segments.length === 0 ? base <= Math.max(set.end, facts.logStart) : base === set.end;
-    if (!follows) throw incomplete(set, base);
+    if (!follows) throw base < set.end ? strayFile(set, base) : incomplete(set, base);
     const segment = set.newSegment(base);
     set.adopt(segment);
     await extendTo(set, segment, bases[index + 1] ?? referenced.end, referenced, facts);
@@ -64,14 +64,15 @@ async function extendTo(
   facts: LogFacts,
 ): Promise<void> {
   if (!set.isRepairable()) return extend(set, segment, referenced, facts);
-  if (segment.end >= end) return;
   const start = segment.bytes;
   const accept = (header: BatchHeader): boolean => {
     if ((referenced.crcs.get(header.end) ?? header.crc) === header.crc) return true;
     throw new DamageError(segment.path, start, `batch ${header.base} is not the one that the journal refers to`);
   };
   // Only damage is worth another scan of the journal.
-  await extendOverHoles(set, segment, end, facts, (header, hole) => hole === null && accept(header));
+  if (segment.end < end)
+    await extendOverHoles(set, segment, end, facts, (header, hole) => hole === null && accept(header));
+  if (end < referenced.end && (await isStray(set, segment, end))) throw strayFile(set, end);
   if (segment.end >= end) return;
   const anchors = await journaledBoundaries(set, segment, end, referenced);
   const damage = await extendOverHoles(set, segment, end, facts, accept, anchors);
@@ -118,9 +119,32 @@ async function extend(set: SegmentSet, segment: Segment, { end, crcs }: Referenc
   if (walked.kind === 'bad') throw new DamageError(segment.path, walked.position, walked.reason);
 }
 
+/** Whether the file named `base` is no segment of this log: the file of `previous` has that offset, and it begins with another. */
+async function isStray(set: SegmentSet, previous: Segment, base: Offset): Promise<boolean> {
+  if (previous.isDoubted) return false;
+  const next = await readHeader(set, previous.path, previous.bytes);
+  if (next?.base !== previous.end || next.end <= base) return false;
+  const first = await readHeader(set, pathOf(set, base), 0);
+  return first !== null && first.base !== base;
+}
+
+async function readHeader(set: SegmentSet, path: string, position: number): Promise<BatchHeader | null> {
+  const file = await FileWindow.open(set.ports, path);
+  return file.use(() => headerAt(file, position));
+}
+
+/** A rebuild moves the file that the error names to the quarantine, so it must not name the good one. */
+function strayFile(set: SegmentSet, base: Offset): DamageError {
+  return new DamageError(pathOf(set, base), 0, `offset ${base} belongs to the previous segment: move this file away`);
+}
+
+function pathOf(set: SegmentSet, base: Offset): string {
+  return `${set.directory}/${segmentFileName(base, 'log')}`;
+}
+
 function incomplete(set: SegmentSet, expected: Offset): DamageError {
   const reason = `offsets [${set.end}, ${expected}) are missing`;
   const last = set.segments.at(-1);
   if (last !== undefined) return new DamageError(last.path, last.bytes, reason);
-  return new DamageError(`${set.directory}/${segmentFileName(set.end, 'log')}`, null, reason);
+  return new DamageError(pathOf(set, set.end), null, reason);
 }
