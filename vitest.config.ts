@@ -47,7 +47,8 @@ const importFromDrivers: Plugin = {
 
 // Threads cannot take V8 flags.
 const simulated = { pool: 'forks', execArgv: V8_FLAGS, experimental: { fsModuleCache: !usesBuild } } as const;
-const real = { pool: 'forks', fileParallelism: false } as const;
+// vitest refuses to run projects with different numbers of workers in one group.
+const real = { pool: 'forks', fileParallelism: false, sequence: { groupOrder: 1 } } as const;
 const common = {
   isolate: false,
   setupFiles: ['test/setup.ts'],
