@@ -61,7 +61,8 @@ describe('Ctrl-C in a live run', () => {
     ['when it hears of the nodes that it ended first', /exited unexpectedly with SIGINT/, CHILDREN_INTERRUPTED],
     [
       'in the middle of faults',
-      /round 1:.*\n.*\d (pause|isolate|power-loss-all|wipe) .*\n.*\d (pause|isolate|power-loss-all|wipe) /,
+      // On newer versions of Node, kafkajs prints a warning after the first line.
+      /round 1:[^]*\d (pause|isolate|power-loss-all|wipe) .*\n.*\d (pause|isolate|power-loss-all|wipe) /,
       {},
     ],
   ])('%s: told, nothing left behind, 130', async (_when, reached, environment) => {

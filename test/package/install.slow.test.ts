@@ -95,6 +95,8 @@ describe('the tarball', () => {
     await npm(project, 'install', tarball);
     const program = `const load = () => require('./node_modules/flotilla/dist/bin/jose.js');
       const loadWinston = () => require('./node_modules/flotilla/dist/bin/winston.js');
+      // A running node has already loaded other files of this folder, and with them Flotilla's package.json.
+      require('./node_modules/flotilla/dist/bin/croner.js');
       const handles = [];
       assert.throws(() => { for (;;) handles.push(fs.openSync('package.json')); }, { code: 'EMFILE' });
       assert.throws(load, { code: 'EMFILE' });
