@@ -61,9 +61,9 @@ describe('Ctrl-C in a live run', () => {
     ['when it hears of the nodes that it ended first', /exited unexpectedly with SIGINT/, CHILDREN_INTERRUPTED],
     [
       'in the middle of faults',
-      // On newer versions of Node, kafkajs prints a warning after the first line.
-      /round 1:[^]*\d (pause|isolate|power-loss-all|wipe) .*\n.*\d (pause|isolate|power-loss-all|wipe) /,
-      {},
+      /round 1:.*\n.*\d (pause|isolate|power-loss-all|wipe) .*\n.*\d (pause|isolate|power-loss-all|wipe) /,
+      // On newer versions of Node, this warning of kafkajs would come between those lines.
+      { NODE_OPTIONS: '--disable-warning=TimeoutNegativeWarning' },
     ],
   ])('%s: told, nothing left behind, 130', async (_when, reached, environment) => {
     start(environment);
