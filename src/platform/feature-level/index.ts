@@ -65,7 +65,12 @@ export const FeatureLevel = {
    * - Two tagged fields of an offset commit that Kafka lacks: its loss term (10000) and the expiry that its client chose (10001).
    */
   V8: 8,
+  /** Not released yet. */
+  V9: 9,
 } as const;
+
+/** The lowest level at which clients are served: that of the last release. */
+export const FLOOR_LEVEL: number = FeatureLevel.V8;
 
 /** Name of the level in Kafka's ApiVersions and UpdateFeatures. */
 export const FEATURE_NAME = 'flotilla.version';
@@ -80,7 +85,7 @@ export interface Software extends LevelRange {
   readonly version: string;
 }
 
-export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V8 };
+export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V9 };
 
 /** Assumed for a node that advertises nothing. */
 export const FIRST_RELEASE: Software = { version: '0.1.0', minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.Base };
