@@ -31,7 +31,6 @@ export function makeLifecycle(parts: NodeParts): BrokerLifecycle {
       found: () => parts.found.replicas(),
       persistIncarnation: (kind, life) => store.setIncarnation(kind, life),
       image: () => parts.image(),
-      featureLevel: () => (parts.image().clusterId === null ? null : parts.image().featureLevel),
       ready: () => parts.hosting.opening === 0 && !ports.clock.isProvisional,
       hasUncheckedLogs: () => parts.found.hasUnchecked && (parts.hosting.unchecked > 0 || parts.failed.hasUnreported),
       space: {

@@ -3,7 +3,6 @@ import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId, NodeId } from '../../raft/index.ts';
 import { StartupRepair } from '../cluster/metadata-log/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
-import { countingReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { workerNodeId } from '../config/index.ts';
 import {
@@ -115,7 +114,7 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     if (record === undefined || partition?.leading == null) return;
     const status = partition.replica.status();
     if (hasShorterSuccessor(electorsOf(record), status, outcome)) return node.hosting.stepAside(group, UNCOMMITTED);
-    const others = countingReplicas(node.image(), record).filter((peer) => peer !== config.node);
+    const others = record.isr.filter((peer) => peer !== config.node);
     const now = ports.clock.now();
     for (const [each, at] of recent) if (now - at > GIVE_WAY_INTERVAL_MS) recent.delete(each);
     const peerStart = deletedElsewhere(others, outcome, status.peers);

@@ -1,7 +1,7 @@
 /** What a lack of disk space, on this node or on others, means for partitions. See docs/internals/disk-space.md. */
 import type { NodeId } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
-import { countingReplicas, queueMode, requiredReplicas } from '../cluster/metadata/index.ts';
+import { queueMode, requiredReplicas } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { Partition } from './partition.ts';
 
@@ -38,6 +38,6 @@ export function dependsOn(image: MetadataImage, topicId: string, index: number, 
   const partition = topic?.partitions[index];
   if (topic === undefined || partition === undefined || queueMode(topic) === null) return false;
   if (!partition.replicas.some((node) => nodes.includes(node))) return false;
-  const others = countingReplicas(image, partition).filter((node) => !nodes.includes(node));
+  const others = partition.isr.filter((node) => !nodes.includes(node));
   return others.length < requiredReplicas(image, topic, partition);
 }

@@ -2,7 +2,6 @@
 import { expect } from 'vitest';
 import { millis, present } from '../../raft/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
-import { countingReplicas } from '../../src/cluster/metadata/index.ts';
 import { partitionGroup } from '../../src/partition/index.ts';
 
 /** Little is served from memory, segments are small: what is old is read from files. */
@@ -58,7 +57,7 @@ export function untilFull(stage: Stage, topic = 't'): Promise<number> {
 
 export function counting({ cluster }: Stage, topic = 't'): readonly number[] {
   const [image, record] = [cluster.image(), cluster.record(topic, 0)];
-  return image === null || record === null ? [] : countingReplicas(image, record);
+  return image === null || record === null ? [] : record.isr;
 }
 
 /** In the order of the assignment. */

@@ -20,12 +20,11 @@ const DEFAULT_FACTOR = 'default.replication.factor';
 const alone = (record: MetadataRecord): Entry => [record];
 
 /** Throttles of moves and cordons belong to the old nodes. The settings of Autopilot do not. */
-export function clusterConfigEntries({ image, nodes, hasGrowingFactor }: RestorePlan): readonly Entry[] {
+export function clusterConfigEntries({ image, nodes }: RestorePlan): readonly Entry[] {
   const configs = new Map(image.clusterConfigs);
   const factor = configs.get(DEFAULT_FACTOR);
   // No topic could be created with it, and a lowered value would stay when the cluster grows.
   if (factor !== undefined && Number(factor) > nodes) configs.set(AUTOPILOT_FACTOR, factor).delete(DEFAULT_FACTOR);
-  if (!hasGrowingFactor) configs.delete(AUTOPILOT_FACTOR);
   return [...configs]
     .filter(([key]) => key.startsWith(AUTOPILOT) || !PLACEMENT_CONFIGS.some((each) => each.key === key))
     .map(([key, value]) => alone({ kind: 'config-set', scope: { kind: 'cluster' }, key, value }));

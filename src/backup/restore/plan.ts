@@ -52,10 +52,8 @@ export interface Target {
   readonly settings: readonly TargetSetting[];
   /** Those that are available. */
   readonly nodes: number;
-  /** The machine of each node that a partition can be pinned to. Empty below feature level 6. */
+  /** The machine of each node that a partition can be pinned to. */
   readonly machines: ReadonlyMap<number, number>;
-  /** It knows `autopilot.replication.factor`. Asked only if the backup has a default factor. */
-  readonly hasGrowingFactor: boolean;
   readonly topics: ReadonlyMap<string, TargetTopic>;
   /** A restore from another cluster has begun here, or the backup's topics may first have come from here. */
   readonly mayHaveUsedIds: boolean;
@@ -93,7 +91,6 @@ export interface RestorePlan {
   readonly existing: readonly string[];
   readonly settings: SettingsComparison;
   readonly nodes: number;
-  readonly hasGrowingFactor: boolean;
   readonly topics: readonly PlannedTopic[];
 }
 
@@ -160,8 +157,7 @@ export function planRestore(input: PlanInput): RestorePlan {
     const id = target.topics.get(topic)?.id ?? (keepsIds ? source.id : newId(input, numbers, source, topic));
     return planTopic(input, logs, settings, source, { name: topic, id });
   });
-  const { nodes, hasGrowingFactor } = target;
-  return { name, image, full, users, records, existing, settings, nodes, hasGrowingFactor, topics };
+  return { name, image, full, users, records, existing, settings, nodes: target.nodes, topics };
 }
 
 /** Takes an unused queue number, unless nearly all are taken. A renamed topic is no successor: its original may still exist. */

@@ -3,18 +3,11 @@ import { Buffer } from 'node:buffer';
 import { AdminClient, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
-import {
-  AUTOPILOT_FACTOR,
-  invalidKeyAcl,
-  isAllowedAtLevel,
-  isQuorumTopic,
-  placementOf,
-} from '../../cluster/metadata/index.ts';
-import type { MetadataImage, MetadataRecord } from '../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { enabledProtocols } from '../../config/index.ts';
 import { predatesMark } from '../../coordinators/groups/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
-import { FEATURE_NAME, FeatureLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
+import { FEATURE_NAME, FLOOR_LEVEL, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupCrypto } from '../envelope.ts';
 import { sharesDirectory } from '../lineage.ts';
@@ -75,6 +68,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
       : { ...options.manifest, partitions: [], omitted: [], excludedTopics: [] };
   const whole = await readImage(options, manifest);
   const image = withoutTopics(whole, manifest.excludedTopics ?? []);
+  await requireFloor(client);
   const target = await describeTarget(client, image);
   const plan = planRestore({
     manifest,
@@ -84,16 +78,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
     newTopicId: () => randomId(client.ports.random),
     digest: (text) => crypto.hash('sha256', Buffer.from(text)).toString('hex', 0, 4),
   });
-  await requireQuorumLevel(client, plan);
   const checked = definitions.checkedEntries(plan);
-  await requireKeyAclLevel(client, checked.flat());
-  // A release that reports no settings would drop the fields that it does not know, instead of refusing them.
-  if (target.settings.length === 0 && checked.flat().some((record) => !isAllowedAtLevel(record, FeatureLevel.V3)))
-    throw new BackupError(
-      'refused',
-      'the backup has schemas or exchanges that need feature level 4',
-      'upgrade the cluster',
-    );
   const { skipped } = await sendMetadata(client, checked, { validateOnly: true });
   // Finding their leaders needs the permission to describe them.
   await client.retry(() => client.refresh(plan.topics.map(({ name }) => name)));
@@ -101,8 +86,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
   await (options.salvage === true ? scan(options, manifest, plan, source) : requireWhole(options, manifest, plan));
   // A restored offset loses its commit time, which is all that keeps an unmarked one of a RocketMQ group from expiring.
   const protocols = manifest.settings?.['protocols'] ?? plan.settings.setting('protocols') ?? '';
-  const marks =
-    enabledProtocols(protocols.split(/[\s,]+/), []).includes('rocketmq') && (await hasLevel(client, FeatureLevel.V5));
+  const marks = enabledProtocols(protocols.split(/[\s,]+/), []).includes('rocketmq');
   const coordinators = await readCoordinators(source, manifest, plan.topics, (at) => marks && predatesMark(image, at));
   const losses = await findLosses(source, manifest, plan, coordinators);
   const backupAgeMs = client.ports.clock.wallNow() - manifest.timeMs;
@@ -174,32 +158,13 @@ async function scan(
     );
 }
 
-export async function hasLevel(client: KafkaClient, level: number): Promise<boolean> {
+/** A cluster below the floor may drop the fields that it does not know, instead of refusing them. */
+async function requireFloor(client: KafkaClient): Promise<void> {
   const request = { clientSoftwareName: 'flotilla', clientSoftwareVersion: THIS_SOFTWARE.version };
   const { finalizedFeatures } = await client.retry(() => client.any(API_TABLE.apiVersions.schema, request));
-  return finalizedFeatures.some(({ name, maxVersionLevel }) => name === FEATURE_NAME && maxVersionLevel >= level);
-}
-
-/** An older node would store a deny on a routing key, and not enforce it. */
-async function requireKeyAclLevel(client: KafkaClient, records: readonly MetadataRecord[]): Promise<void> {
-  const isKeyAcl = (record: MetadataRecord): boolean =>
-    record.kind === 'acl-added' && invalidKeyAcl(record.acl, FeatureLevel.V4) !== null;
-  if (!records.some(isKeyAcl) || (await hasLevel(client, FeatureLevel.V5))) return;
-  throw new BackupError(
-    'refused',
-    'ACLs on routing keys cannot be restored below feature level 5',
-    'run `flotilla cluster upgrade`',
-  );
-}
-
-async function requireQuorumLevel(client: KafkaClient, { topics }: RestorePlan): Promise<void> {
-  const names = topics.filter(isQuorumTopic).map(({ name }) => name);
-  if (names.length === 0 || (await hasLevel(client, FeatureLevel.V5))) return;
-  throw new BackupError(
-    'refused',
-    `replication=quorum cannot be restored below feature level 5: ${someOf(names)}`,
-    'run `flotilla cluster upgrade`, or add --config replication=isr',
-  );
+  if (finalizedFeatures.some(({ name, maxVersionLevel }) => name === FEATURE_NAME && maxVersionLevel >= FLOOR_LEVEL))
+    return;
+  throw new BackupError('refused', `the target cluster is below feature level ${FLOOR_LEVEL}`, 'upgrade it first');
 }
 
 async function describeTarget(client: KafkaClient, image: MetadataImage): Promise<Target> {
@@ -213,23 +178,18 @@ async function describeTarget(client: KafkaClient, image: MetadataImage): Promis
   const { brokers } = await new AdminClient(client).describeCluster();
   // Only one worker of a machine can hold a replica.
   const nodes = new Set(brokers.map(({ node, machine = node }) => machine)).size;
-  const hasPins = [...image.topicsById.values()].some((topic) => placementOf(topic).pinned.length > 0);
-  const pinnable = hasPins && (await hasLevel(client, FeatureLevel.V6)) ? brokers : [];
-  const machines = new Map(pinnable.map(({ node, machine = node }) => [node, machine]));
-  const hasFactor = ['default.replication.factor', AUTOPILOT_FACTOR].some((key) => image.clusterConfigs.has(key));
-  const hasGrowingFactor = hasFactor && (await hasLevel(client, FeatureLevel.V7));
-  // A new cluster may have been given the old one's id, except by the releases that report no directories.
+  const machines = new Map(brokers.map(({ node, machine = node }) => [node, machine]));
+  // A new cluster may have been given the old one's id.
   const hasSameId = clusterId === image.clusterId;
   const sameCluster =
     hasSameId &&
-    (directories.length === 0 ||
-      sharesDirectory(
-        image,
-        directories.map(({ id }) => id),
-      ));
+    sharesDirectory(
+      image,
+      directories.map(({ id }) => id),
+    );
   const mayContinue = hasSameId && metadataEnd >= image.end && nextProducerId >= image.nextProducerId;
   // The backup of a restored cluster has the ids of an earlier one, which may be any target that is not new.
   const mayBeOrigin = image.nextProducerId >= PRODUCER_ID_MARGIN && nextProducerId > 0;
   const mayHaveUsedIds = sameCluster || mayContinue || mayBeOrigin || nextProducerId >= PRODUCER_ID_MARGIN;
-  return { sameCluster, nodes, machines, hasGrowingFactor, topics, mayHaveUsedIds, metadataEnd, settings };
+  return { sameCluster, nodes, machines, topics, mayHaveUsedIds, metadataEnd, settings };
 }

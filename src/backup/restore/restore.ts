@@ -8,7 +8,6 @@
  */
 import { ClientError, findCoordinator, ImportAdmin } from '../../client/index.ts';
 import { collisionKey, ID_MARGINS, metadataClock, queueMode, skipSchemaIds } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { totalBytes } from '../manifest.ts';
 import type { Manifest } from '../manifest.ts';
@@ -18,7 +17,7 @@ import * as definitions from './definitions.ts';
 import type { StrandedMessages } from './held-messages.ts';
 import type { Loss } from './losses.ts';
 import type { PlannedTopic } from './plan.ts';
-import { checkInterrupt, hasLevel, prepare, PRODUCER_ID_MARGIN } from './prepare.ts';
+import { checkInterrupt, prepare, PRODUCER_ID_MARGIN } from './prepare.ts';
 import type { Prepared, RestoreOptions } from './prepare.ts';
 import { sendGroup, sendMetadata } from './requests.ts';
 
@@ -98,17 +97,14 @@ async function write(options: RestoreOptions, prepared: Prepared, onSkipped: (te
   if (full) await send([...definitions.clusterConfigEntries(plan), ...definitions.schemaEntries(image)]);
   // Producers of the lost cluster may have cached schema ids that it gave out after the backup.
   if (full && !sameCluster) await send([[skipSchemaIds(image.schemas)]]);
-  if (full && image.idBases.size > 0) {
-    if (await hasLevel(client, FeatureLevel.V5)) await send(definitions.idBaseEntries(image));
-    else onSkipped('the job id ranges of deleted tubes: they need feature level 5');
-  }
+  if (full && image.idBases.size > 0) await send(definitions.idBaseEntries(image));
   // It needs the permission to describe the group. It is no part of the checks, because it may create the offsets topic.
   await forEachLimited(coordinators.groups, GROUPS_AT_ONCE, async ({ groupId }) => {
     await findCoordinator(client, 'group', groupId);
   });
   await createTopics(admin, options.manifest, prepared);
   const placements = definitions.placementEntries(plan);
-  if (placements.length > 0 && (await hasLevel(client, FeatureLevel.V6))) await send(placements);
+  if (placements.length > 0) await send(placements);
   const readers = coordinators.groups.map(({ groupId }) => groupId);
   // The counter also moves the metadata clock past that of every forwarded batch in the backup, so all topics must exist by now.
   await send(

@@ -88,21 +88,13 @@ function* accessWarnings(
       yield `${name}: ACLs and permissions go by name, so those of ${source.name} do not carry over`;
 }
 
-function* clusterWarnings({
-  image,
-  topics,
-  records,
-  nodes: available,
-  hasGrowingFactor,
-}: RestorePlan): Generator<string> {
+function* clusterWarnings({ image, topics, records, nodes: available }: RestorePlan): Generator<string> {
   if (records && topics.some(({ id, source }) => id !== source.id))
     yield 'the topics get new ids, because this cluster may have had them: forwarded messages may arrive twice; a new cluster avoids that';
   const { brokerConfigs, clusterConfigs, routing, mirrors } = image;
   const replicas = Number(clusterConfigs.get('default.replication.factor'));
   if (replicas > available)
-    yield hasGrowingFactor
-      ? `default.replication.factor is ${available} instead of ${replicas}, until nodes join: it is kept as autopilot.replication.factor`
-      : `default.replication.factor is unset instead of ${replicas}: set it again when the cluster has the nodes`;
+    yield `default.replication.factor is ${available} instead of ${replicas}, until nodes join: it is kept as autopilot.replication.factor`;
   const nodes = [...brokerConfigs.keys()].map(String);
   if (nodes.length > 0) yield `the configs of single nodes are not restored: ${someOf(nodes)}`;
   if (mirrors.size > 0) yield `mirrors are not restored: ${someOf([...mirrors.keys()])}`;

@@ -16,7 +16,6 @@ import type { Incarnation, Millis, NodeId, Offset, Random, Term } from '../../..
 import type { Clock, Timer } from '../../../storage/index.ts';
 import { applyRecords, isAllowedAtLevel, countReassignments, runningRescue } from '../metadata/index.ts';
 import type { MetadataImage, Rescue } from '../metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { longNow } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
@@ -299,8 +298,7 @@ export class Controller {
       void this.submit({ kind: 'skip-ids' });
     }
     const rescue = this.#ports.plannedRescue?.() ?? null;
-    if (rescue !== null && this.#active.image.featureLevel >= FeatureLevel.V8)
-      void this.submit({ kind: 'begin-rescue', controller: self, rescue });
+    if (rescue !== null) void this.submit({ kind: 'begin-rescue', controller: self, rescue });
     void this.submit({ kind: 'record-election', node: self, cause });
     fenceRestarted(this.#active.policy, contactOf, now);
     this.#releaseWaiting();
@@ -360,9 +358,10 @@ export class Controller {
     // A late tick means that this process stood still: let it read its sockets before it calls others silent.
     if (now - active.lastTickAt > 3 * interval) active.graceUntil = millis(now + 2 * interval);
     active.lastTickAt = now;
-    if (now >= active.graceUntil) fenceSilent(active.policy, now);
-    if (now >= active.graceUntil && active.image.featureLevel >= FeatureLevel.V4)
+    if (now >= active.graceUntil) {
+      fenceSilent(active.policy, now);
       demoteImpaired(active.policy, this.#impairments, now);
+    }
     const uncompared = active.compareWait.expired(active.image, now);
     if (uncompared.length > 0)
       this.#ports.sink.log('warn', 'election.compare.wait.ms expired: electing leaders without the absent replicas', {

@@ -1,10 +1,10 @@
 /** Derives the events of `flotilla explain cluster` from a decision. They commit in the same batch as what they describe. */
 import type { NodeId } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { runningRescue } from '../metadata/index.ts';
 import type { ClusterEvent, MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { reasonOf } from './elections/change-cause.ts';
 import type { Command } from './commands/command.ts';
+import { withUpgradeTime } from './membership/migrations.ts';
 
 type Change = Pick<ClusterEvent, 'kind' | 'node' | 'cause'> & Partial<Pick<ClusterEvent, 'peers'>>;
 
@@ -18,8 +18,7 @@ export function withEvents(
   wallNow: number,
 ): readonly MetadataRecord[] {
   const time = Math.max(0, Math.floor(wallNow));
-  if (image.featureLevel < FeatureLevel.V5)
-    return command.kind === 'raise-feature-level' ? records.map((record) => withUpgradeTime(record, time)) : records;
+  if (command.kind === 'raise-feature-level') return withUpgradeTime(image, records, time);
   const changes: Change[] = [];
   if (command.kind === 'record-election') {
     const previous = image.events.findLast(({ kind }) => kind === 'controller-elected');
@@ -60,10 +59,6 @@ function rescueChanges(command: Command, records: readonly MetadataRecord[]): re
   if (set === undefined || (command.kind === 'advance-rescue' && runningRescue(set) !== null)) return [];
   const kind = command.kind === 'begin-rescue' ? 'rescue-started' : 'rescue-finished';
   return [{ kind, node: command.controller, cause: 'rescue' }];
-}
-
-function withUpgradeTime(record: MetadataRecord, upgradedAt: number): MetadataRecord {
-  return record.kind === 'feature-level-set' && record.level >= FeatureLevel.V5 ? { ...record, upgradedAt } : record;
 }
 
 function nodeChanges(

@@ -1,8 +1,7 @@
-/** What the metadata stores for Autopilot, from feature level 6. See docs/internals/autopilot.md. */
+/** What the metadata stores for Autopilot. See docs/internals/autopilot.md. */
 import { nodeId } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { AUTOPILOT_MODES } from './autopilot-types.ts';
 import type { AutopilotMode, AutopilotRecord, AutopilotState, TopicPlacement } from './autopilot-types.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
@@ -43,9 +42,9 @@ export function placementOf({ placement }: Pick<Topic, 'placement'>): TopicPlace
 }
 
 /** Nobody chose its number of replicas, so a decommission may lower it until a machine joins. */
-export function hasDefaultReplicas({ featureLevel }: MetadataImage, topic: Topic): boolean {
+export function hasDefaultReplicas(topic: Topic): boolean {
   const { isDefault = false, wantedReplicas: wanted } = placementOf(topic);
-  return featureLevel >= FeatureLevel.V6 && (isDefault || (topic.internal && wanted === 0));
+  return isDefault || (topic.internal && wanted === 0);
 }
 
 const pinnedSets = new WeakMap<TopicPlacement, ReadonlySet<number>>();

@@ -1,4 +1,4 @@
-/** What the metadata knows of backups, from feature level 3: the holds of those that run, and when the last one succeeded. */
+/** What the metadata knows of backups: the holds of those that run, and when the last one succeeded. */
 import type { flotilla } from '../../generated/metadata.js';
 
 /** While it exists, no log start moves and nothing is compacted. */

@@ -8,7 +8,7 @@ export interface ListenerEndpoint extends Endpoint {
 export interface KafkaEndpoints {
   /** The first listener. */
   readonly kafka: Endpoint;
-  /** Absent: `kafka` is the only listener, and is named PLAINTEXT. Needs feature level 2. */
+  /** Absent: `kafka` is the only listener, and is named PLAINTEXT. */
   readonly listeners?: readonly ListenerEndpoint[];
 }
 

@@ -32,7 +32,7 @@ const OWN: readonly ConfigDefinition[] = [
     default: 'isr',
     clusterKey: null,
     dynamic: true,
-    doc: 'Replication mode of new queues and topics with subscriptions that name none, on every port. Needs feature level 5.',
+    doc: 'Replication mode of new queues and topics with subscriptions that name none, on every port.',
   },
   {
     key: 'auto.create.topics.enable',

@@ -1,4 +1,4 @@
-/** Controller elections, fencings and demotions. The image holds the latest, so they outlive the log. Feature level 5. */
+/** Controller elections, fencings and demotions. The image holds the latest, so they outlive the log. */
 import { nodeId } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 

@@ -7,7 +7,6 @@
  * A change of configs that names `queue.mode` is a declaration, and with AlterConfigs it replaces all configs. On a queue that AMQP
  * or STOMP declared, naming it has no effect.
  */
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MetadataImage, Overridden, Topic } from './image.ts';
 import { QUEUE_MODE, queueMode } from './queue-config.ts';
 import { queueConfigs } from './routing/settings.ts';
@@ -61,14 +60,14 @@ function overridesOf({ configs, overridden }: Topic, merged: Configs): Configs {
 export function configLayers(image: MetadataImage, topic: Topic): ConfigLayers | null {
   const entry = entryOf(image, topic);
   if (entry !== undefined) {
-    const merged = queueConfigs(image.routing, entry, image.featureLevel);
+    const merged = queueConfigs(image.routing, entry);
     return {
-      declared: queueConfigs(NO_POLICIES, entry, image.featureLevel),
+      declared: queueConfigs(NO_POLICIES, entry),
       merged,
       overrides: overridesOf(topic, merged),
     };
   }
-  if (queueMode(topic) === null || image.featureLevel < FeatureLevel.V4) return null;
+  if (queueMode(topic) === null) return null;
   const declared = new Map(topic.configs);
   for (const [key, value] of topic.overridden ?? []) put(declared, key, value);
   return { declared, merged: declared, overrides: overridesOf(topic, declared) };

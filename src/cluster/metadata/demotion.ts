@@ -1,9 +1,8 @@
-/** Why the controller keeps work away from a node that is alive. Feature level 4. See docs/internals/failure-detection.md. */
+/** Why the controller keeps work away from a node that is alive. See docs/internals/failure-detection.md. */
 import { nodeId } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 
 export interface Demotion {
-  /** `node-pausing` needs feature level 5. */
   readonly reason: 'link-broken' | 'disk-slow' | 'node-pausing';
   /** The other ends of its broken links. */
   readonly peers: readonly NodeId[];

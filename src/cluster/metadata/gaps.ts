@@ -1,4 +1,4 @@
-/** The offsets of a topic whose records an operator has given up. Feature level 5. See docs/internals/gaps.md. */
+/** The offsets of a topic whose records an operator has given up. See docs/internals/gaps.md. */
 import { directoryId, nodeId } from '../../../raft/index.ts';
 import type { Voter } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';

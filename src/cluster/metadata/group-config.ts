@@ -45,7 +45,7 @@ export const GROUP_CONFIGS: readonly ConfigDefinition[] = [
     default: 'false',
     clusterKey: null,
     dynamic: true,
-    doc: "List the group in RocketMQ's tools before it has consumed. Set by mqadmin updateSubGroup. Needs feature level 3.",
+    doc: "List the group in RocketMQ's tools before it has consumed. Set by mqadmin updateSubGroup.",
   },
   ...SUBSCRIPTION_CONFIGS,
   ...SHARE_CONFIGS,

@@ -4,8 +4,7 @@
  *
  * Invariants of isr partitions: isr ∩ elr = ∅; |isr| ≥ `commitIsrSize` ⇒ elr = ∅; a fenced broker is
  * in no isr; `leader` ∈ isr; every change of a partition raises its `version`, every change of its leader (or of the
- * leader's incarnation, or to none) its `leaderTerm`. For quorum partitions, leader and term are what the leader reported. So is `isr`
- * from feature level 5; below, it is all replicas but those being added. Views use `countingReplicas`.
+ * leader's incarnation, or to none) its `leaderTerm`. For quorum partitions, leader, term and `isr` are what the leader reported.
  */
 import { offset, term } from '../../../raft/index.ts';
 import type { DirectoryId, Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
@@ -43,9 +42,8 @@ export interface Broker {
   readonly peer: Endpoint;
   readonly admin: Endpoint;
   readonly rack: string | null;
-  /** The first worker of its machine. Absent: the node itself. Needs feature level 3. */
+  /** The first worker of its machine. Absent: the node itself. */
   readonly machine?: NodeId;
-  /** Needs feature level 7. */
   readonly settings?: NodeSettings;
   /** Registered but not to be used: leads nothing, is in no ISR, is not shown to clients. */
   readonly fenced: boolean;
@@ -62,7 +60,7 @@ export interface Broker {
 /** Who decides about the partition's leader. `quorum`: its replicas, by votes; the controller only records what the leader reports. */
 export type Replication = 'isr' | 'quorum';
 
-/** What ranks an isr log (`raft/matched-term.ts`). From feature level 7, once the replica has led or followed. */
+/** What ranks an isr log (`raft/matched-term.ts`). Present once the replica has led or followed. */
 export interface MatchedTerm {
   /** The last term in which it matched its leader. At least the newest term of its log. */
   readonly matchedTerm?: Term;
@@ -78,7 +76,7 @@ export interface LossyReplica extends MatchedTerm {
   readonly end: Offset;
   /** It is blocked, failed or rebuilding: it never leads, whatever an operator allows. Only a blocked one can be in the ELR. */
   readonly failed: boolean;
-  /** It was in the ISR or the ELR until it restarted or failed, and nothing has committed since. From feature level 6. */
+  /** It was in the ISR or the ELR until it restarted or failed, and nothing has committed since. */
   readonly wasEligible?: true;
 }
 
@@ -87,7 +85,7 @@ export interface Reassignment {
   readonly original: readonly NodeId[];
   /** Equals `original` after a cancellation. */
   readonly target: readonly NodeId[];
-  /** Why Autopilot started it. Absent: an operator did. Feature level 6. */
+  /** Why Autopilot started it. Absent: an operator did. */
   readonly goal?: string;
 }
 
@@ -112,7 +110,7 @@ export interface Partition {
   readonly unclean: boolean;
   /** The term of the last one that did; null: none has. */
   readonly uncleanTerm: Term | null;
-  /** The last terms in which the log may have become shorter, oldest first. From feature level 8. */
+  /** The last terms in which the log may have become shorter, oldest first. */
   readonly lossTerms?: readonly Term[];
   /** The last term whose leader had restarted and was elected without comparing logs. */
   readonly uncomparedTerm?: Term;
@@ -165,7 +163,7 @@ export interface Topic {
   readonly subscriptions?: TopicSubscriptions;
   /** Present while the topic is read-only for everyone but this mirror or restore. */
   readonly importing?: ImportOwner;
-  /** Absent until it is first set. Feature level 6. */
+  /** Absent until it is first set. */
   readonly placement?: TopicPlacement;
 }
 
@@ -188,7 +186,7 @@ export interface MetadataImage {
   /** The nodes that should vote. The controller changes `voters` until they match. */
   readonly assignedVoters: readonly NodeId[];
   readonly brokers: ReadonlyMap<NodeId, Broker>;
-  /** Absent if empty. Feature level 8. */
+  /** Absent if empty. */
   readonly lostDirectories?: readonly LostDirectory[] | undefined;
   /** Both are persistent maps: `topicChanges` compares two images without scanning them. */
   readonly topicsByName: ReadonlyMap<string, Topic>;
@@ -218,9 +216,9 @@ export interface MetadataImage {
   readonly idBases: ReadonlyMap<string, number>;
   /** Wall time of the upgrade to feature level 5; 0 if there was none. */
   readonly upgradedAt: number;
-  /** Absent until it is first set. Feature level 6. */
+  /** Absent until it is first set. */
   readonly autopilot?: AutopilotState;
-  /** The last rescue, and the last forced quorum. Feature level 8. */
+  /** The last rescue, and the last forced quorum. */
   readonly rescue?: Rescue;
   readonly forcedQuorum?: ForcedQuorum;
 }

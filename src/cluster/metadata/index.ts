@@ -68,7 +68,6 @@ export { hasVote, isQuorumTopic, liveVoters, majorityOf, partitionVoters, target
 export {
   availableVoters,
   controllerTolerance,
-  countingReplicas,
   isOfflineReplica,
   hasAbsentReplica,
   partitionTolerance,
@@ -167,7 +166,6 @@ export {
   isTransient,
   QUEUE_CONFIGS,
   QUEUE_MODE,
-  queueConfigsAboveLevel,
   queueMode,
   SUBSCRIPTION_CONFIGS,
   RESTRICTED_TARGETS,

@@ -1,5 +1,4 @@
 /** The topic resource `exchange:EXCHANGE:KEY` names one routing key. The stored name of an exchange has no colon. */
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Acl } from './acl.ts';
 
 export const EXCHANGE_RESOURCE = 'exchange:';
@@ -23,11 +22,9 @@ export function parseExchangeResource(name: string): ExchangeResource | null {
 }
 
 /** Why an ACL on a routing key would not do what it says. Null if it would, and for any other ACL. */
-export function invalidKeyAcl({ resourceType, name }: Acl, level: number): string | null {
+export function invalidKeyAcl({ resourceType, name }: Acl): string | null {
   const resource = resourceType === 'topic' ? parseExchangeResource(name) : null;
   if (resource?.key == null) return null;
-  if (level < FeatureLevel.V5)
-    return `an ACL on a routing key needs feature level ${FeatureLevel.V5}: run \`flotilla cluster upgrade\``;
   if (/^exchange:(?:(?:q--.+--)?amq\.default)?$/.test(resource.exchange))
     return 'the keys of the default exchange are queue names: put the ACL on the queue';
   const wildcard = resource.key.split('.').find(isWildcardWord);

@@ -1,5 +1,5 @@
 /**
- * The terms in which a partition's log may have become shorter, so that its offsets are used again. Feature level 8.
+ * The terms in which a partition's log may have become shorter, so that its offsets are used again.
  * `src/coordinators/groups/offsets/offset-lowering.ts` uses them.
  */
 import type { Term } from '../../../raft/index.ts';

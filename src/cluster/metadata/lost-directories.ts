@@ -1,5 +1,5 @@
 /**
- * The data directories that a recovery has gone on without. Feature level 8. See docs/internals/membership.md.
+ * The data directories that a recovery has gone on without. See docs/internals/membership.md.
  *
  * They may be a majority of the old voters, and can then form a second cluster with the same id. That is harmless while the survivors
  * dial them and tell them of the higher term. It stops being so once their node ids belong to other directories.

@@ -1,4 +1,4 @@
-/** Mirrors in the metadata, from feature level 3: their settings, their state, and the source topic behind each copy. */
+/** Mirrors in the metadata: their settings, their state, and the source topic behind each copy. */
 import { present } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';
 import { PersistentMap } from './persistent-map.ts';
@@ -29,9 +29,9 @@ export interface MirrorSettings {
   readonly sasl: { readonly mechanism: string; readonly user: string; readonly password: string } | null;
   /** PEM text; empty if not given. */
   readonly tls: { readonly ca: string; readonly cert: string; readonly privateKey: string } | null;
-  /** From level 4: the folder in each node's `mirror.secrets.dir` that holds the password and the client certificate. */
+  /** The folder in each node's `mirror.secrets.dir` that holds the password and the client certificate. */
   readonly secret?: string;
-  /** From level 7: further addresses that the source has advertised, the latest first. An update forgets them. */
+  /** Further addresses that the source has advertised, the latest first. An update forgets them. */
   readonly knownBrokers?: readonly string[];
 }
 
@@ -54,7 +54,7 @@ export interface MirroredTopic {
   readonly problem: string | null;
   /** Found while copying. Only `resume` clears it. */
   readonly failure: string | null;
-  /** From level 4, like the rest. Set until every partition has caught up once. Meanwhile, deleted offsets may be skipped. */
+  /** Set until every partition has caught up once. Meanwhile, deleted offsets may be skipped. */
   readonly isFirstCopy?: boolean;
   /** How many offsets each partition has skipped. */
   readonly skipped?: readonly number[];

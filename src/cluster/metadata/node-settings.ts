@@ -1,4 +1,4 @@
-/** What the metadata knows of each node's own settings. Feature level 7. See docs/internals/node-settings.md. */
+/** What the metadata knows of each node's own settings. See docs/internals/node-settings.md. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage } from './image.ts';
 import { ACCESS_LEVELS, GUARDS } from './node-settings-types.ts';
@@ -14,7 +14,7 @@ export interface ReportingNode {
 
 type Brokers = Pick<MetadataImage, 'brokers'>;
 
-/** By node id. Empty below feature level 7. */
+/** By node id. */
 export function reportingNodes({ brokers }: Brokers): readonly ReportingNode[] {
   return [...brokers.values()]
     .flatMap(({ node, settings }) => (settings === undefined ? [] : { node, settings }))

@@ -44,7 +44,7 @@ export const PLACEMENT_CONFIGS: readonly ConfigDefinition[] = [
     default: null,
     clusterKey: null,
     dynamic: true,
-    doc: 'What the controller restores by itself. If unset: autopilot.initial at creation, or off after an upgrade. Needs feature level 6.',
+    doc: 'What the controller restores by itself. If unset: autopilot.initial at creation, or off after an upgrade.',
   },
   {
     key: AUTOPILOT_DEAD_MS,
@@ -69,7 +69,7 @@ export const PLACEMENT_CONFIGS: readonly ConfigDefinition[] = [
     dynamic: true,
     doc:
       'Replication factor of new topics while default.replication.factor is no cluster config. ' +
-      'With fewer machines they start smaller, and grow. A restore sets it. Needs feature level 7.',
+      'With fewer machines they start smaller, and grow. A restore sets it.',
   },
 ];
 

@@ -1,6 +1,5 @@
 /** Which replicas should lead a partition. The preference never reorders replicas, so removing it restores the assigned leaders. */
 import type { NodeId } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { listOf } from './config-definition.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
 import { hasOtherSettings } from './node-settings.ts';
@@ -11,7 +10,7 @@ const NO_RACKS: readonly string[] = [];
 /** The topic's own list, even an empty one, or else the cluster's. */
 export function preferredRacks(image: MetadataImage, topic: Pick<Topic, 'configs'> | undefined): readonly string[] {
   const value = topic?.configs.get(PREFERRED_RACKS) ?? image.clusterConfigs.get(PREFERRED_RACKS);
-  return value === undefined || image.featureLevel < FeatureLevel.V7 ? NO_RACKS : listOf(value);
+  return value === undefined ? NO_RACKS : listOf(value);
 }
 
 export function isInRacks(

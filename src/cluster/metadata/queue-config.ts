@@ -7,13 +7,11 @@ import {
   DURATION_MAX_MS,
 } from '../../message/index.ts';
 import type { Filter, InvalidFilter } from '../../message/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { millisecondsOrNull } from '../../platform/units/index.ts';
 import { INT32_MAX, listOf, LONG_MAX } from './config-definition.ts';
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
 import type { Topic } from './image.ts';
 import { invalidTopicName } from './topic-name.ts';
-import { PREFERRED_RACKS } from './rack-list.ts';
 
 export const QUEUE_MODE = 'queue.mode';
 export const RESTRICTED_TARGETS = 'queue.restricted.targets';
@@ -240,33 +238,6 @@ export function isTransient(topic: Pick<Topic, 'configs'> | undefined): boolean 
 
 export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
   return topic?.configs.get('queue.trace') === 'true';
-}
-
-/** Returns the reason if a topic's or a group's configs need a higher feature level. */
-export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, level: number): string | null {
-  if (level < FeatureLevel.V7 && (configs.get(PREFERRED_RACKS) ?? '') !== '')
-    return `${PREFERRED_RACKS} needs feature level ${FeatureLevel.V7}: run \`flotilla cluster upgrade\``;
-  const ofLevel5 = [TRANSIENT, 'default.queue.replication'].find((key) => configs.has(key));
-  if (level < FeatureLevel.V5 && ofLevel5 !== undefined)
-    return `${ofLevel5} needs feature level ${FeatureLevel.V5}: run \`flotilla cluster upgrade\``;
-  if (level < FeatureLevel.V4 && configs.has(RESTRICTED_TARGETS))
-    return `${RESTRICTED_TARGETS} needs feature level ${FeatureLevel.V4}: run \`flotilla cluster upgrade\``;
-  if (level >= FeatureLevel.V3) return null;
-  for (const [key, value] of configs) {
-    const isNew =
-      key.startsWith('queue.delayed.retry') ||
-      key === 'queue.dedupe.window.ms' ||
-      key === 'queue.history' ||
-      key === 'rocketmq.group' ||
-      key === 'queue.max.bytes.counted' ||
-      /^queue\.(concurrency$|paused$|rate\.)/.test(key) ||
-      (key === 'queue.retry.schedule' && durationsOf(value) === null) ||
-      key === 'queue.results.ms' ||
-      (key === 'queue.order' && value === 'group') ||
-      (key === 'queue.lock.ms' && Number(value) > INT32_MAX);
-    if (isNew) return `${key}=${value} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
-  }
-  return null;
 }
 
 /** Checks the rules that involve several configs of a topic. Returns the reason if one is broken. */

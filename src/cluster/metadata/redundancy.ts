@@ -3,12 +3,11 @@
  * of a machine, so counting its members counts machines.
  */
 import type { NodeId, Voter } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { minInsyncReplicas } from './effective-config.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
 import { hasVote, liveVoters, majorityOf, partitionVoters } from './voters.ts';
 
-/** Whether the replica is blocked, failed or rebuilding. Quorum partitions show this from feature level 5. */
+/** Whether the replica is blocked, failed or rebuilding. */
 export function isOfflineReplica({ lossy }: Pick<Partition, 'lossy'>, node: NodeId): boolean {
   return lossy.some((each) => each.node === node && each.failed);
 }
@@ -16,12 +15,6 @@ export function isOfflineReplica({ lossy }: Pick<Partition, 'lossy'>, node: Node
 /** The live voters of a quorum partition that are not offline, however far behind. */
 export function availableVoters(image: MetadataImage, partition: Partition): readonly NodeId[] {
   return liveVoters(image, partitionVoters(partition)).filter((node) => !isOfflineReplica(partition, node));
-}
-
-/** The in-sync replicas. Below feature level 5, the metadata does not show which voters of a quorum partition lag. */
-export function countingReplicas(image: MetadataImage, partition: Partition): readonly NodeId[] {
-  const isRecorded = partition.replication === 'isr' || image.featureLevel >= FeatureLevel.V5;
-  return isRecorded ? partition.isr : availableVoters(image, partition);
 }
 
 /** The number of in-sync replicas that an acks=all write needs. */
@@ -34,7 +27,7 @@ export function requiredReplicas(image: MetadataImage, topic: Topic, partition: 
 /** Whether a replica is out of sync. */
 export function hasAbsentReplica(image: MetadataImage, topicId: string, index: number): boolean {
   const partition = image.topicsById.get(topicId)?.partitions[index];
-  return partition === undefined || countingReplicas(image, partition).length < partition.replicas.length;
+  return partition === undefined || partition.isr.length < partition.replicas.length;
 }
 
 /** Further machine failures after which a controller can still be elected. */
@@ -44,7 +37,7 @@ export function controllerTolerance(image: MetadataImage): number {
 
 /** Further machine failures after which the partition still accepts acks=all writes. */
 export function partitionTolerance(image: MetadataImage, topic: Topic, partition: Partition): number {
-  return Math.max(0, countingReplicas(image, partition).length - requiredReplicas(image, topic, partition));
+  return Math.max(0, partition.isr.length - requiredReplicas(image, topic, partition));
 }
 
 /** Why the data directory of `node` cannot be discarded now. Null if it can. A first worker's directory holds the others' too. */
@@ -77,9 +70,7 @@ function losesMajority(
 function harmTo(image: MetadataImage, topic: Topic, partition: Partition, node: NodeId): string | null {
   const { replication, isr, replicas } = partition;
   if (replication === 'quorum')
-    return losesMajority(image, partitionVoters(partition), countingReplicas(image, partition), node)
-      ? 'lose its majority'
-      : null;
+    return losesMajority(image, partitionVoters(partition), partition.isr, node) ? 'lose its majority' : null;
   const others = isr.filter((each) => each !== node).length;
   if (others === 0) return 'have no in-sync replica';
   // If the minimum equals the replication factor, waiting would not help.

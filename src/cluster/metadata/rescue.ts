@@ -1,4 +1,4 @@
-/** What the metadata knows of forced quorums, and of the last `cluster rescue`. Feature level 8. See docs/internals/rescue.md. */
+/** What the metadata knows of forced quorums, and of the last `cluster rescue`. See docs/internals/rescue.md. */
 import { nodeId, offset, term } from '../../../raft/index.ts';
 import type { NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';

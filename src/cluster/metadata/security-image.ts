@@ -1,4 +1,4 @@
-/** Users, ACLs and quotas in the metadata image, and the records that change them. They need feature level 2, and RabbitMQ's need 3. */
+/** Users, ACLs and quotas in the metadata image, and the records that change them. */
 import type { HashName } from '../../platform/ports/index.ts';
 import { aclKey } from './acl.ts';
 import type { Acl } from './acl.ts';

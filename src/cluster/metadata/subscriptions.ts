@@ -1,5 +1,5 @@
 /**
- * The subscriptions of a topic with `queue.mode=subscriptions`, from feature level 3. The metadata says which exist and holds their
+ * The subscriptions of a topic with `queue.mode=subscriptions`. The metadata says which exist and holds their
  * configs. Each partition's leader makes its own log agree (src/queue/engine/partition/subscription-registry.ts).
  */
 import { present } from '../../../raft/index.ts';

@@ -120,7 +120,7 @@ export const TOPIC_CONFIGS: readonly ConfigDefinition[] = [
     { kind: 'text', check: invalidRackList },
     '',
     PREFERRED_RACKS,
-    'Comma-separated racks whose replicas lead whenever they can. An empty value prefers none. Needs feature level 7.',
+    'Comma-separated racks whose replicas lead whenever they can. An empty value prefers none.',
   ),
   topicConfig(
     'max.compaction.lag.ms',

@@ -8,7 +8,6 @@
 import type { NodeId } from '../../../raft/index.ts';
 import {
   availableVoters,
-  countingReplicas,
   hasVote,
   isOfflineReplica,
   machineOf,
@@ -86,5 +85,5 @@ function isBehind(image: MetadataImage, copy: Copy): boolean {
   const partition = partitionOf(image, copy);
   if (partition === undefined) return false;
   const relied = partition.reassignment?.original ?? partition.replicas;
-  return relied.includes(copy.node) && !countingReplicas(image, partition).includes(copy.node);
+  return relied.includes(copy.node) && !partition.isr.includes(copy.node);
 }

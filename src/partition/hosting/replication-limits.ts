@@ -6,7 +6,6 @@ import type { GroupId, NodeId } from '../../../raft/index.ts';
 import {
   AUTOPILOT_RATE,
   brokerConfig,
-  countingReplicas,
   countReassignments,
   integerOf,
   isOnlyBalancing,
@@ -83,7 +82,7 @@ function* transfersOf(image: MetadataImage, topic: Topic): Generator<Transfer> {
       const isQuorum = partition.replication === 'quorum';
       if (leader === null && !isQuorum) continue;
       const isBalancing = isOnlyBalancing(image, partition);
-      const counting = countingReplicas(image, partition);
+      const counting = partition.isr;
       for (const follower of replicas.filter((node) => !counting.includes(node))) {
         const stream = { group: partitionGroup(topic.id, index), leader, isQuorum, isBalancing, follower, side };
         const isNew = reassignment?.original.includes(follower) === false;

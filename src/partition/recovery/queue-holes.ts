@@ -7,7 +7,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { isName, isWhole } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
-import { countingReplicas, isInRacks, PREFERRED_RACKS, preferredRacks } from '../../cluster/metadata/index.ts';
+import { isInRacks, PREFERRED_RACKS, preferredRacks } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -56,7 +56,7 @@ export class QueueHoles {
     if (stop === null || record === undefined || record.reassignment !== undefined) return false;
     if (image().featureLevel < FeatureLevel.V5) return false;
     const [best] = (await this.#followerIndexes(record))
-      .filter(({ node, end }) => (end ?? 0) > stop && countingReplicas(image(), record).includes(node))
+      .filter(({ node, end }) => (end ?? 0) > stop && record.isr.includes(node))
       .sort((a, b) => (b.end ?? 0) - (a.end ?? 0));
     if (best === undefined) return false;
     const place = { topic: partition.id.topic, partition: record.index };

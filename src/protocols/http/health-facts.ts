@@ -4,7 +4,7 @@ import { mapRows } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
 import { hasFault } from '../../cluster/health/index.ts';
 import type { PartitionFacts, ReplicaFault } from '../../cluster/health/index.ts';
-import { countingReplicas, replicationFactorOf, requiredReplicas } from '../../cluster/metadata/index.ts';
+import { replicationFactorOf, requiredReplicas } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../cluster/metadata/index.ts';
 import { groupName } from '../../partition/index.ts';
 import type { NodeServices } from '../index.ts';
@@ -25,7 +25,7 @@ export function partitionFacts(
     topic: topic.name,
     partition: partition.index,
     hasLeader: liveLeader(image, partition) !== null,
-    inSync: countingReplicas(image, partition).length,
+    inSync: partition.isr.length,
     required: requiredReplicas(image, topic, partition),
     replicationFactor: replicationFactorOf(partition),
   };

@@ -3,13 +3,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import { eachRow } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
 import { defaultsUnmetWithout } from '../../cluster/controller/index.ts';
-import {
-  controllerTolerance,
-  countingReplicas,
-  hasVote,
-  partitionTolerance,
-  whyIrreplaceable,
-} from '../../cluster/metadata/index.ts';
+import { controllerTolerance, hasVote, partitionTolerance, whyIrreplaceable } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { removalWarnings } from '../../config/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
@@ -29,7 +23,7 @@ export function* membershipView(
   let limitedBy: PartitionName | null = null;
   const behind = new Map<NodeId, number>();
   yield* eachRow(partitionsOf(image), ([topic, partition]) => {
-    const counting = countingReplicas(image, partition);
+    const counting = partition.isr;
     for (const node of partition.replicas) if (!counting.includes(node)) behind.set(node, (behind.get(node) ?? 0) + 1);
     const tolerance = partitionTolerance(image, topic, partition);
     if (tolerance >= toleratedFailures) return;

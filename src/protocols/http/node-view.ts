@@ -9,7 +9,6 @@ import type { Steps, WorkBudget } from '../../../storage/index.ts';
 import { assessHealth, nodesText } from '../../cluster/health/index.ts';
 import type { NodeFindings } from '../../cluster/health/index.ts';
 import {
-  countingReplicas,
   describeDemotion,
   hasDefaultReplicas,
   hasVote,
@@ -293,7 +292,7 @@ export class NodeView implements AdminView {
       internal: topic.internal,
       partitions: topic.partitions.length,
       replicationFactor: topicReplicationFactor(topic),
-      defaultReplicas: hasDefaultReplicas(image, topic),
+      defaultReplicas: hasDefaultReplicas(topic),
       replication: topic.partitions[0]?.replication ?? 'isr',
       configs: Object.fromEntries(topic.configs),
     }));
@@ -319,7 +318,7 @@ export class NodeView implements AdminView {
       term: record.leaderTerm,
       version: record.version,
       replicas: record.replicas,
-      isr: countingReplicas(image, record),
+      isr: record.isr,
       elr: record.elr,
       minInsyncReplicas: requiredReplicas(image, topic, record),
       unclean: record.unclean,
@@ -386,7 +385,7 @@ export class NodeView implements AdminView {
         inflight: peer.inflight,
         lastContactMs: Math.max(0, Math.round(now - peer.lastContact)),
         lastCaughtUpMs: Math.max(0, Math.round(now - peer.lastCaughtUp)),
-        inIsr: isr ? peer.inIsr : countingReplicas(image, record).includes(peer.peer),
+        inIsr: isr ? peer.inIsr : record.isr.includes(peer.peer),
         whyNot: isr ? peer.why : whyOutOfSync({ image, record, core, now }, peer.peer),
         voter: isr ? null : peer.isVoter,
       }));

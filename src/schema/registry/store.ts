@@ -1,10 +1,9 @@
 /** Reads and changes the registry's replicated state from any node. */
 import { millis } from '../../../raft/index.ts';
-import { noAnswer, schemaLevelRefusal } from '../../cluster/controller/index.ts';
+import { noAnswer } from '../../cluster/controller/index.ts';
 import type { CommandPort, SchemaAnswer, SchemaOperation } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { failure } from './errors.ts';
 
 const TIMEOUT = millis(5000);
@@ -37,8 +36,6 @@ export class SchemaStore {
 
   /** Includes every change that was acknowledged before the call. Concurrent calls share one question to the controller. */
   async current(): Promise<SchemaState> {
-    // Below feature level 3 the registry is empty, and the controller may not know its command.
-    if ((await this.#imageWithLevel()).featureLevel < FeatureLevel.V3) return this.local;
     if (this.#nextRead === null) {
       this.#nextRead = this.#lastRead.then(() => {
         this.#nextRead = null;
@@ -52,8 +49,6 @@ export class SchemaStore {
 
   /** Resolves once this node has applied the state that the controller decided on. */
   async submit(operation: SchemaOperation): Promise<SchemaAnswer> {
-    const refusal = schemaLevelRefusal(await this.#imageWithLevel(), operation);
-    if (refusal !== null) throw failure(refusal.reason, refusal.message);
     for (let attempt = 1; ; attempt += 1) {
       const outcome = await this.#node.commands().submit({ kind: 'change-schemas', operation }, TIMEOUT);
       if (outcome.kind === 'answer') {
@@ -71,12 +66,6 @@ export class SchemaStore {
     const { refusal, versions } = await this.submit(operation);
     if (refusal !== null) throw failure(refusal.reason, refusal.message);
     return versions;
-  }
-
-  /** A starting node knows no feature level yet. */
-  async #imageWithLevel(): Promise<MetadataImage> {
-    await this.#until((image) => image.featureLevel >= FeatureLevel.V3 || this.#node.isRegistered(image));
-    return this.#node.image();
   }
 
   async #until(applied: (image: MetadataImage) => boolean): Promise<void> {

@@ -17,11 +17,12 @@ import type {
 import { TopicTotals } from '../../../src/cluster/controller/topics/topic-totals.ts';
 import { applyRecords, emptyImage } from '../../../src/cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../../src/cluster/metadata/index.ts';
+import { FLOOR_LEVEL, THIS_SOFTWARE } from '../../../src/platform/feature-level/index.ts';
 
 export interface SceneOptions {
   /** Nodes of the configuration; default 3. */
   readonly voters?: number;
-  /** Default 2. */
+  /** Default: the floor. */
   readonly featureLevel?: number;
   readonly seed?: string;
   readonly flush?: 'always' | 'interval' | 'os';
@@ -38,7 +39,7 @@ export function registration(node: number, life: string, change: Partial<Registe
     peer: at(9192),
     admin: at(9644),
     rack: null,
-    levels: { minLevel: 1, maxLevel: 2 },
+    levels: { minLevel: THIS_SOFTWARE.minLevel, maxLevel: THIS_SOFTWARE.maxLevel },
     knownIncarnations: [],
     found: [],
     ...change,
@@ -64,7 +65,7 @@ export class Scene {
     this.#random = seededRandom(options.seed ?? 'scene');
     this.#flush = options.flush ?? 'always';
     this.#voters = options.voters ?? 3;
-    this.versions = { foundingLevel: () => options.featureLevel ?? 2, members: () => [] };
+    this.versions = { foundingLevel: () => options.featureLevel ?? FLOOR_LEVEL, members: () => [] };
     this.run({ kind: 'create-cluster' });
   }
 

@@ -5,7 +5,6 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { longNow } from '../../../platform/ports/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
 import {
@@ -96,7 +95,7 @@ export class Autopilot {
     const times = presenceTimes(image, this.#settings);
     for (const { node } of image.brokers.values())
       if (this.#responds(image, node)) presence.onContact(node, now, times);
-    if (this.#isPlanning || image.featureLevel < FeatureLevel.V6 || autopilotMode(image) === 'off') return;
+    if (this.#isPlanning || autopilotMode(image) === 'off') return;
     const hasRoom = 2 * countReassignments(image) < this.#runningAtLimit;
     if (now - this.#lastRoundAt < this.#settings.intervalMs / (hasRoom ? 20 : 1)) return;
     this.#isPlanning = true;
@@ -123,7 +122,7 @@ export class Autopilot {
   /** Empty while the mode is `off`, and while a node is not stable: the goals then report what is wrong already. */
   async unrepairableLosses(): Promise<readonly UnrepairableLoss[]> {
     const image = this.#policy.image();
-    if (image.featureLevel < FeatureLevel.V6 || autopilotMode(image) === 'off') return [];
+    if (autopilotMode(image) === 'off') return [];
     const situation = this.#situation(await DiskReports.gather(this.#ports.rpc, image));
     if (nodesIn(situation, 'settling', 'absent').length > 0) return [];
     const budget = Scheduler.of(this.#ports.clock).background;

@@ -1,6 +1,5 @@
 /** Decides maintenance and unpinning, and records what an operator's requests say about wanted replicas and pins. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { autopilotSet, autopilotState, machineOf, placementOf } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Topic, TopicPlacement } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
@@ -31,12 +30,8 @@ export const CHANGE_AUTOPILOT: AdminEntry<ChangeAutopilot, ItemResult<number>> =
   decide: decideChangeAutopilot,
 };
 
-export const AUTOPILOT_LEVEL_MESSAGE = 'autopilot needs feature level 6; run `flotilla cluster upgrade` first';
-
 /** The answer is the number of machines or partitions that were changed. */
 export function decideChangeAutopilot(image: MetadataImage, { change }: ChangeAutopilot): Decision<ItemResult<number>> {
-  if (image.featureLevel < FeatureLevel.V6)
-    return refuse(refusal('unsupported-feature-level', AUTOPILOT_LEVEL_MESSAGE));
   if (change.kind === 'maintenance') {
     const { node, until } = change;
     if (!image.brokers.has(node)) return refuse(refusal('unknown-broker', `node ${node} is not registered`));
@@ -52,16 +47,15 @@ export function decideChangeAutopilot(image: MetadataImage, { change }: ChangeAu
   const before = placementOf(topic).pinned;
   const pinned = before.filter((index) => index !== (change.partition ?? index));
   const value = before.length - pinned.length;
-  return { records: placementRecords(image, topic, { pinned }), answer: { kind: 'done', value } };
+  return { records: placementRecords(topic, { pinned }), answer: { kind: 'done', value } };
 }
 
 function refuse(why: Refusal): Decision<ItemResult<number>> {
   return { records: [], answer: { kind: 'refused', refusal: why } };
 }
 
-/** None if nothing changes, or below feature level 6. A new number of replicas is not the default, unless `change` says so. */
+/** None if nothing changes. A new number of replicas is not the default, unless `change` says so. */
 export function placementRecords(
-  image: MetadataImage,
   topic: Pick<Topic, 'id' | 'placement'>,
   change: Partial<TopicPlacement>,
 ): readonly MetadataRecord[] {
@@ -73,9 +67,7 @@ export function placementRecords(
     wantedReplicas === before.wantedReplicas &&
     isDefault === before.isDefault &&
     pinned.join() === before.pinned.join();
-  return isSame || image.featureLevel < FeatureLevel.V6
-    ? []
-    : [{ kind: 'placement-set', topicId: topic.id, placement }];
+  return isSame ? [] : [{ kind: 'placement-set', topicId: topic.id, placement }];
 }
 
 export function withPins(topic: Pick<Topic, 'placement'>, indexes: readonly number[]): readonly number[] {

@@ -9,11 +9,10 @@ import type { PlanDisk } from '../placement/index.ts';
 export interface DiskReport {
   /** Null if the file system does not say. */
   readonly disk: PlanDisk | null;
-  /** `reserveBytes` as in `PlanPartition`. Release 0.6.0 leaves it out. */
-  readonly replicas: readonly (readonly [topicId: string, index: number, bytes: number, reserveBytes?: number])[];
+  /** `reserveBytes` as in `PlanPartition`. */
+  readonly replicas: readonly (readonly [topicId: string, index: number, bytes: number, reserveBytes: number])[];
 }
 
-/** Feature level 6. */
 export const REPORT_DISK = defineMethod<null, DiskReport>('autopilot.report-disk', { timeoutMs: 5000 });
 
 export class DiskReports {
@@ -38,7 +37,7 @@ export class DiskReports {
   add(node: NodeId, { disk, replicas }: DiskReport): void {
     if (disk !== null) this.#disks.set(node, disk);
     this.#sizes.set(node, new Map(replicas.map(([topicId, index, bytes]) => [`${topicId}/${index}`, bytes])));
-    for (const [topicId, , , reserveBytes = 0] of replicas)
+    for (const [topicId, , , reserveBytes] of replicas)
       if (reserveBytes > this.reserveOf(topicId)) this.#reserves.set(topicId, reserveBytes);
   }
 

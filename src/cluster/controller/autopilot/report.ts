@@ -57,7 +57,7 @@ export interface AutopilotReport {
   readonly plan: { readonly count: number; readonly bytes: number; readonly moves: readonly PlannedMove[] };
 }
 
-/** With a mode, the whole plan that it would make now. Null from a node that is not the controller. Feature level 6. */
+/** With a mode, the whole plan that it would make now. Null from a node that is not the controller. */
 export const DESCRIBE_AUTOPILOT = defineMethod<{ readonly mode: AutopilotMode | null }, AutopilotReport | null>(
   'autopilot.describe',
   { timeoutMs: 15_000 },

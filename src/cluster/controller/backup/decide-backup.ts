@@ -1,5 +1,4 @@
 /** Places, renews and removes the holds of backups. Every change may be repeated. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { BackupHold, MetadataImage } from '../../metadata/index.ts';
 import { refused } from '../commands/decide-items.ts';
 import type { Decision } from '../commands/decision.ts';
@@ -62,11 +61,7 @@ export function decideBackup(image: MetadataImage, { id, change }: ChangeBackup)
   return { records: [{ kind: 'backups-set', backups }], answer: done({ end: image.end + 1 }) };
 }
 
-function refusalOf({ featureLevel, backups }: MetadataImage, id: string, change: BackupChange): BackupAnswer | null {
-  if (featureLevel < FeatureLevel.V3) {
-    const message = `a backup needs feature level ${FeatureLevel.V3}, and the cluster is at ${featureLevel}`;
-    return refused('unsupported-feature-level', `${message}: run flotilla cluster upgrade`);
-  }
+function refusalOf({ backups }: MetadataImage, id: string, change: BackupChange): BackupAnswer | null {
   if (!ID.test(id)) return refused('invalid-request', `a backup id has 1 to 64 ASCII letters, digits, '_' and '-'`);
   const exists = backups.holds.some((hold) => hold.id === id);
   if (change.kind === 'renew' && !exists) return refused('resource-not-found', 'the hold of this backup has expired');

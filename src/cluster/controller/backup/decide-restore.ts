@@ -5,7 +5,6 @@
  * that exists is never changed, so the command can be repeated.
  */
 import { Buffer } from 'node:buffer';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   applyRecords,
   decodeRecord,
@@ -13,7 +12,6 @@ import {
   hasUser,
   ID_BASE_MAX,
   invalidTopicConfig,
-  isAllowedAtLevel,
   permissionKey,
   QUEUE_NUMBERS,
   quotaKey,
@@ -80,10 +78,6 @@ export function decideRestore(
   context: DecisionContext,
 ): Decision<RestoreAnswer> {
   const refuse = (answer: RestoreAnswer): Decision<RestoreAnswer> => ({ records: [], answer });
-  if (image.featureLevel < FeatureLevel.V3)
-    return refuse(
-      refused('unsupported-feature-level', 'a restore needs feature level 3: run `flotilla cluster upgrade`'),
-    );
   if (command.nextProducerId > PRODUCER_ID_MAX)
     return refuse(refused('invalid-request', `the producer id counter cannot exceed ${PRODUCER_ID_MAX}`));
   const records = [...producerIdRecords(image, command.nextProducerId)];
@@ -95,24 +89,8 @@ export function decideRestore(
     if (decoded.kind === 'invalid') return refuse(refused('invalid-request', decoded.reason));
     const { record } = decoded;
     if (record.kind === 'schema-changed') {
-      if (!isAllowedAtLevel(record, image.featureLevel))
-        return refuse(
-          refused(
-            'unsupported-feature-level',
-            'schema contexts and rule sets need feature level 4: run `flotilla cluster upgrade`',
-          ),
-        );
       schemaChanges.push(record.change);
       continue;
-    }
-    // Without its instance, the exchange would disown its restored messages.
-    if (
-      record.kind === 'routing-changed' &&
-      'exchange' in record.change &&
-      !isAllowedAtLevel(record, image.featureLevel)
-    ) {
-      const reason = `delayed exchange ${record.change.exchange.name} needs feature level 4: run \`flotilla cluster upgrade\``;
-      return refuse(refused('unsupported-feature-level', reason));
     }
     const verdict = judge(current, record, context);
     if (verdict === null)
@@ -204,9 +182,9 @@ function judgeConfig(image: MetadataImage, record: RecordOf<'config-set'>, conte
   );
 }
 
-function judgeIdBase({ idBases, featureLevel }: MetadataImage, record: RecordOf<'id-base-raised'>): Verdict | null {
+function judgeIdBase({ idBases }: MetadataImage, record: RecordOf<'id-base-raised'>): Verdict | null {
   const { queueNumber, base } = record;
-  if (queueNumber >= QUEUE_NUMBERS || base > ID_BASE_MAX || !isAllowedAtLevel(record, featureLevel)) return null;
+  if (queueNumber >= QUEUE_NUMBERS || base > ID_BASE_MAX) return null;
   return base > (idBases.get(String(queueNumber)) ?? 0) ? [record] : [];
 }
 
@@ -216,15 +194,13 @@ function judgeOverrides(image: MetadataImage, record: RecordOf<'overrides-set'>)
     ([key, value]) => value === null || invalidTopicConfig(key, value) === null,
   );
   if (topic?.importing?.kind !== 'restore' || !isValid) return null;
-  return image.featureLevel < FeatureLevel.V4
-    ? `config layers of topic ${topic.name}: they need feature level 4`
-    : [record];
+  return [record];
 }
 
 function judgePlacement(image: MetadataImage, { topicId, placement }: RecordOf<'placement-set'>): Verdict | null {
   const topic = image.topicsById.get(topicId);
   if (topic?.importing?.kind !== 'restore' || placement.pinned.length > 0) return null;
-  return placementRecords(image, topic, { wantedReplicas: placement.wantedReplicas, isDefault: placement.isDefault });
+  return placementRecords(topic, { wantedReplicas: placement.wantedReplicas, isDefault: placement.isDefault });
 }
 
 /** The generation must stay, because the topic's log names it. The empty group only raises the version of the topic's list. */
@@ -252,9 +228,7 @@ function judgeRoutingChange(image: MetadataImage, change: RoutingChange, context
   };
   switch (change.kind) {
     case 'create-vhost':
-      return change.instance !== undefined && image.featureLevel < FeatureLevel.V4
-        ? judgeRoutingChange(image, { kind: 'create-vhost', vhost: change.vhost }, context)
-        : add(`vhost ${change.vhost}`);
+      return add(`vhost ${change.vhost}`);
     case 'set-policy': {
       const { policy, vhost } = change;
       return add(

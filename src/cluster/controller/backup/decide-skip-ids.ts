@@ -1,6 +1,5 @@
 /** Moves every counter past the values that lost metadata may have given out. See `id-margins.ts`. */
 import { term } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { ID_MARGINS, queueMode, skipSchemaIds, subscriptionsOf } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
@@ -20,7 +19,8 @@ export function decideSkipIds(image: MetadataImage): Decision<null> {
   const records = [
     ...producerIdRecords(image, image.nextProducerId + ID_MARGINS.producerId),
     ...topics.flatMap(({ partitions }) => partitions.flatMap(skipTerms)),
-    ...(image.featureLevel < FeatureLevel.V3 ? [] : [skipSchemaIds(image.schemas), ...topics.flatMap(skipGenerations)]),
+    skipSchemaIds(image.schemas),
+    ...topics.flatMap(skipGenerations),
   ];
   return { records, answer: null };
 }

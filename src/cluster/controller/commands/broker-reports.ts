@@ -28,7 +28,7 @@ export interface LogReport extends MatchedTerm {
   readonly lossy: boolean;
   /** It cannot be used. Unless it is lossy too, it is only blocked. */
   readonly failed: boolean;
-  /** A rebuild has shortened it, and it does not know that it has caught up. Below feature level 5, `lossy` means only that. */
+  /** A rebuild has shortened it, and it does not know that it has caught up. */
   readonly rebuilding?: true;
 }
 

@@ -1,6 +1,5 @@
-/** The shared frame of the user, ACL and quota decisions: the feature gate, the batch limit and one result per item. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
+/** The shared frame of the user, ACL and quota decisions: the batch limit and one result per item. */
+import type { MetadataRecord } from '../../metadata/index.ts';
 import type { Decision } from './decision.ts';
 import { refusal } from './refusal.ts';
 import type { ItemResult, RefusalReason } from './refusal.ts';
@@ -16,22 +15,14 @@ export function refused(reason: RefusalReason, message: string): ItemResult<neve
 
 /** @param decideItem adds the records of one item to `records` */
 export function decideItems<Item, Value>(
-  image: MetadataImage,
   items: readonly Item[],
   decideItem: (item: Item, records: MetadataRecord[]) => ItemResult<Value>,
 ): Decision<readonly ItemResult<Value>[]> {
-  const refuseAll = (reason: RefusalReason, message: string): Decision<readonly ItemResult<Value>[]> => ({
-    records: [],
-    answer: items.map(() => refused(reason, message)),
-  });
-  if (image.featureLevel < FeatureLevel.V2)
-    return refuseAll(
-      'unsupported-feature-level',
-      'users, ACLs and quotas need feature level 2: run `flotilla cluster upgrade`',
-    );
   const records: MetadataRecord[] = [];
   const answer = items.slice(0, RECORDS_MAX).map((item) => decideItem(item, records));
-  if (Math.max(items.length, records.length) > RECORDS_MAX || JSON.stringify(records).length > RECORD_CHARACTERS_MAX)
-    return refuseAll('invalid-request', `one request may change at most ${RECORDS_MAX} entries and 4 MiB; split it`);
+  if (Math.max(items.length, records.length) > RECORDS_MAX || JSON.stringify(records).length > RECORD_CHARACTERS_MAX) {
+    const message = `one request may change at most ${RECORDS_MAX} entries and 4 MiB; split it`;
+    return { records: [], answer: items.map(() => refused('invalid-request', message)) };
+  }
   return { records, answer };
 }

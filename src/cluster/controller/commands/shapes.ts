@@ -15,8 +15,6 @@ export const natural: Shape = (value, path) =>
 export const numeric: Shape = (value, path) => (typeof value === 'number' ? null : `${path} must be a number`);
 /** An object with any fields. */
 export const table: Shape = (value, path) => object({})(value, path);
-/** Any value, or none. */
-export const unchecked: Shape = () => null;
 
 export function nullable(shape: Shape): Shape {
   return (value, path) => (value === null ? null : shape(value, path));

@@ -27,7 +27,7 @@ export function isQueuePartition({ topicsById }: MetadataImage, { topicId }: Pla
   return topic !== undefined && queueMode(topic) !== null;
 }
 
-/** A node that does not respond, or is of an older release, holds nothing up. */
+/** A node that does not respond holds nothing up. */
 export async function buildingIndexes(
   rpc: Pick<RpcClient, 'call'>,
   nodes: readonly NodeId[],

@@ -13,7 +13,6 @@
  */
 import { offset, term } from '../../../../raft/index.ts';
 import type { NodeId, Offset, Term } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { isOfflineReplica } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition } from '../../metadata/index.ts';
 import { lifeFields } from '../commands/broker-reports.ts';
@@ -149,7 +148,7 @@ function applyReport(
   if ('reason' in place) return place;
   const { topic, partition } = place;
   const { log = FAILED_LOG } = reported;
-  if (partition.replication === 'quorum') return quorumChange(image, partition, node, log.failed);
+  if (partition.replication === 'quorum') return quorumChange(partition, node, log.failed);
   const facts = factsOf(image, context);
   const eligibility = eligibilityOf(partition, node, log, true);
   if (!log.failed)
@@ -173,17 +172,12 @@ function findReplica(image: MetadataImage, node: NodeId, reported: Reported): Re
 }
 
 /** The others elect by votes. The image stops naming an offline leader, and the repeated report then marks the replica. */
-function quorumChange(
-  image: MetadataImage,
-  partition: Partition,
-  node: NodeId,
-  failed: boolean,
-): MetadataRecord | null {
+function quorumChange(partition: Partition, node: NodeId, failed: boolean): MetadataRecord | null {
   const { topicId, index, leader, leaderTerm, version } = partition;
   const place = { topicId, partition: index };
   if (failed && leader === node)
     return { kind: 'quorum-leader-reported', ...place, leader: null, leaderIncarnation: null, leaderTerm };
-  if (image.featureLevel < FeatureLevel.V5 || failed === isOfflineReplica(partition, node)) return null;
+  if (failed === isOfflineReplica(partition, node)) return null;
   const others = partition.lossy.filter((each) => each.node !== node);
   const lossy = failed ? [...others, { node, lastTerm: term(0), end: offset(0), failed }] : others;
   const unchanged = { replicas: null, isr: null, elr: null, leadership: null };

@@ -1,5 +1,4 @@
 /** Records the gaps that a partition's leader has planned, and forgets those that its log start has passed. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, gapsOf, PARTITION_GAPS_MAX } from '../../metadata/index.ts';
 import type { Gap, MetadataImage } from '../../metadata/index.ts';
 import { reportedPartition } from '../commands/decide-reports.ts';
@@ -13,7 +12,7 @@ type GapsDecision = Decision<ItemResult>;
 
 const refused = (why: Refusal): GapsDecision => ({ records: [], answer: { kind: 'refused', refusal: why } });
 
-/** From the partition's leader. Feature level 5. */
+/** From the partition's leader. */
 export interface ChangeGaps {
   readonly kind: 'change-gaps';
   readonly topicId: string;
@@ -51,8 +50,6 @@ export const CHANGE_GAPS: BrokerEntry<ChangeGaps, ItemResult> = {
 
 export function decideGaps(image: MetadataImage, command: ChangeGaps): GapsDecision {
   const { topicId, partition, leaderTerm, logStart, added } = command;
-  if (image.featureLevel < FeatureLevel.V5)
-    return refused(refusal('unsupported-feature-level', 'gaps need feature level 5: run `flotilla cluster upgrade`'));
   const place = reportedPartition(image, command);
   if ('reason' in place) return refused(place);
   if (leaderTerm < place.partition.leaderTerm)

@@ -6,7 +6,6 @@
  */
 import { present } from '../../../../raft/index.ts';
 import type { Member, NodeId, Term } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { checkingNodes, isLive, preferredRacks, preferredReplicas } from '../../metadata/index.ts';
 import type { MetadataImage, Partition, Topic, MetadataRecord, PartitionChanged } from '../../metadata/index.ts';
 import { betterSuccessor, preferring } from '../../serving/index.ts';
@@ -73,8 +72,6 @@ function alter(
   const place = reportedPartition(facts.image, proposal);
   if ('reason' in place) return place;
   const { topic, partition } = place;
-  if (partition.replication === 'quorum' && facts.image.featureLevel < FeatureLevel.V5)
-    return refusal('invalid-request', 'a quorum partition has no ISR below feature level 5');
   const refused = staleProposal(life, proposal, partition) ?? senselessProposal(proposal, partition);
   if (refused !== null) return refused;
   for (const member of proposal.isr) {
@@ -209,8 +206,6 @@ function electOne(
     return refusal('unknown-topic', `partition ${name}-${index} does not exist`);
   if (partition.replication === 'quorum' && election === 'unclean')
     return resetQuorum(facts.image, partition, { topic: name, isNamed: partitions !== null, positions });
-  if (partition.replication === 'quorum' && facts.image.featureLevel < FeatureLevel.V5)
-    return refusal('election-not-needed', `${name}-${index} uses quorum replication and elects its own leader`);
   const result = (election === 'preferred' ? electPreferred : electUnclean)(facts, topic, partition);
   return 'kind' in result ? [result] : result;
 }

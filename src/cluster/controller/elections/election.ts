@@ -41,12 +41,11 @@ export interface Elected {
 type Candidates = Pick<
   Partition,
   'replicas' | 'isr' | 'elr' | 'lossy' | 'leader' | 'leaderIncarnation' | 'leaderTerm' | 'uncleanTerm'
-> & { readonly minInsync: number };
-type ElectionFacts = SuccessorFacts & { readonly image: Pick<MetadataImage, 'featureLevel'> };
+>;
 type Brokers = MetadataImage['brokers'];
 
 /** Null: nobody can lead under these rules. */
-export function electLeader(partition: Candidates, facts: ElectionFacts, rules: ElectionRules): Elected | null {
+export function electLeader(partition: Candidates, facts: SuccessorFacts, rules: ElectionRules): Elected | null {
   const { brokers } = facts.image;
   const { replicas, isr, elr, leader } = partition;
   const live = rankSuccessors(facts, replicas);
@@ -62,7 +61,7 @@ export function electLeader(partition: Candidates, facts: ElectionFacts, rules: 
   const compared = compareLogs(partition, live);
   // Skipping the wait for an absent replica can lose records, so only an unclean election may do it.
   if (compared === null || (!compared.complete && rules.waited !== true)) {
-    const elected = electWithLoss(facts, partition, live, rules);
+    const elected = electWithLoss(partition, live, rules);
     // This ends the others' eligibility, so it waits until the chosen log is known to be usable.
     return elected !== null && brokers.get(elected.leader)?.hasUncheckedLogs === true ? null : elected;
   }
@@ -75,12 +74,7 @@ function isSameLife(partition: Candidates, brokers: Brokers): boolean {
   return broker !== undefined && !broker.fenced && broker.incarnation === partition.leaderIncarnation;
 }
 
-function electWithLoss(
-  { image }: ElectionFacts,
-  partition: Candidates,
-  live: readonly NodeId[],
-  rules: ElectionRules,
-): Elected | null {
+function electWithLoss(partition: Candidates, live: readonly NodeId[], rules: ElectionRules): Elected | null {
   const { isr, elr } = partition;
   const lossy = partition.lossy.filter((each) => !each.failed);
   const failed = partition.lossy.filter((each) => each.failed).map((each) => each.node);
@@ -91,7 +85,7 @@ function electWithLoss(
   const waited = rules.lossy === 'now' || (rules.lossy === 'when-all-live' && present.length === lossy.length);
   const older = live.find((node) => !failed.includes(node) && !lossy.some((each) => each.node === node));
   const other = best === null || best.end === 0 ? older : undefined;
-  if (best !== null && nobodyIntact && waited && !mayBeStale(image, partition, best, partition.minInsync))
+  if (best !== null && nobodyIntact && waited && !mayBeStale(partition, best))
     return other === undefined ? { leader: best.node, from: 'lossy' } : { leader: other, from: 'unclean' };
   if (!rules.unclean) return null;
   const leader = other ?? best?.node;

@@ -4,18 +4,15 @@
  * A replica that loses power or its log leaves the ISR and the ELR. `wasEligible` remembers that it held every committed record
  * until then, like the last known ELR of KIP-966. It holds while the ISR is below its minimum, because nothing commits meanwhile.
  */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import type { LossyReplica, MetadataImage, Partition } from '../../metadata/index.ts';
+import type { LossyReplica, Partition } from '../../metadata/index.ts';
 import { covers, isAhead, mostComplete } from './log-comparison.ts';
 
-type Level = Pick<MetadataImage, 'featureLevel'>;
-
 /** The new report of a replica that still has its data directory. */
-export function withEligibility(image: Level, { isr, elr, lossy }: Partition, report: LossyReplica): LossyReplica {
+export function withEligibility({ isr, elr, lossy }: Partition, report: LossyReplica): LossyReplica {
   const { node } = report;
   const wasEligible =
     isr.includes(node) || elr.includes(node) || lossy.some((each) => each.node === node && each.wasEligible);
-  return wasEligible && image.featureLevel >= FeatureLevel.V6 ? { ...report, wasEligible } : report;
+  return wasEligible ? { ...report, wasEligible } : report;
 }
 
 /** The reports once records can commit without these replicas. */
@@ -52,17 +49,7 @@ function coversEligible(lossy: readonly LossyReplica[], report: LossyReplica, ot
 }
 
 /** Whether electing `best` could discard synced records that another replica still has. */
-export function mayBeStale(
-  image: Level,
-  { replicas, lossy }: Pick<Partition, 'replicas' | 'lossy'>,
-  best: LossyReplica,
-  minInsync: number,
-): boolean {
-  // Without `wasEligible`, only a count tells: every committed record was on `minInsync` replicas.
-  if (image.featureLevel < FeatureLevel.V6)
-    return (
-      lossy.some(({ failed }) => failed) && lossy.filter(({ failed, end }) => failed || end === 0).length >= minInsync
-    );
+export function mayBeStale({ replicas, lossy }: Pick<Partition, 'replicas' | 'lossy'>, best: LossyReplica): boolean {
   const isLongest = lossy.every((report) => !report.failed && !isAhead(report, best));
   // An empty log may have lost its files, so it is no reason to pass over a failed or longer one.
   const isBounded = lossy.some((other) =>

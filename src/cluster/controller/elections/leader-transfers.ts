@@ -1,9 +1,8 @@
 /**
- * Preferred leaders of quorum partitions, from feature level 5. The controller cannot appoint them. It chooses by the same rules as for
+ * Preferred leaders of quorum partitions. The controller cannot appoint them. It chooses by the same rules as for
  * ISR partitions, and asks each leader for a Raft leadership transfer.
  */
 import type { NodeId, Term } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { defineMethod, hasFields } from '../../../replication/rpc/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
 import type { MetadataRecord, Partition } from '../../metadata/index.ts';
@@ -53,7 +52,7 @@ export class LeaderTransfers {
   }
 
   balance(facts: Facts, excluded: readonly NodeId[]): void {
-    const moves = movesAmong(facts, quorumPartitions(facts.image), (each) => preferredSuccessor(facts, each, excluded));
+    const moves = movesAmong(quorumPartitions(facts.image), (each) => preferredSuccessor(facts, each, excluded));
     void this.#request('leader-rebalance', moves.slice(0, BALANCE_MOVES_MAX));
   }
 
@@ -64,7 +63,7 @@ export class LeaderTransfers {
     const wanted = [...new Set(named ?? quorumPartitions(facts.image))];
     if (election === 'unclean')
       return askPositions(this.#rpc, facts.image, wanted)?.then((positions) => ({ positions })) ?? null;
-    const moves = movesAmong(facts, wanted, (each) => requestedSuccessor(facts, each));
+    const moves = movesAmong(wanted, (each) => requestedSuccessor(facts, each));
     if (moves.length === 0) return null;
     const names = new Set(moves.map(({ topicId, index }) => `${topicsById.get(topicId)?.name}/${index}`));
     return this.#request('preferred-election-requested', moves).then(() => ({ transferred: names }));
@@ -102,11 +101,9 @@ interface Move extends LeaderTransfer {
 }
 
 function movesAmong(
-  facts: Facts,
   partitions: readonly Partition[],
   successorOf: (partition: Partition) => NodeId | undefined,
 ): readonly Move[] {
-  if (facts.image.featureLevel < FeatureLevel.V5) return [];
   return partitions.flatMap((partition) => {
     const { replication, topicId, index, leader: from, leaderTerm: term } = partition;
     const to = replication === 'quorum' ? successorOf(partition) : undefined;

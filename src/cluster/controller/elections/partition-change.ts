@@ -31,7 +31,6 @@ import type {
   PartitionChanged,
 } from '../../metadata/index.ts';
 import type { FlushPolicy } from '../../../../storage/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { preferring } from '../../serving/index.ts';
 import type { SuccessorFacts } from '../../serving/index.ts';
 import type { DecisionContext } from '../commands/decision.ts';
@@ -95,8 +94,7 @@ export function partitionChange(
     uncleanTerm: partition.uncleanTerm,
     isr: wanted,
     elr: wanted.length >= min ? kept : eligible,
-    lossy: lossyAfter(image, partition, target),
-    minInsync: min,
+    lossy: lossyAfter(partition, target),
   };
   const rules = defaultRules(facts, topic);
   const ranking = preferring(facts, preferredRacks(image, topic));
@@ -179,19 +177,13 @@ function leadershipAfter(
   return elected?.uncompared === true ? { ...leadership, uncomparedTerm: leadership.leaderTerm } : leadership;
 }
 
-function lossyAfter(image: MetadataImage, partition: Partition, target: PartitionTarget): readonly LossyReplica[] {
+function lossyAfter(partition: Partition, target: PartitionTarget): readonly LossyReplica[] {
   const { lossy = [], isReplaced = false } = target;
-  // A node is ahead of the metadata's level if that metadata was lost.
-  const reports = image.featureLevel >= FeatureLevel.V7 ? lossy : lossy.map(withoutMatchedTerm);
-  const fresh = isReplaced ? reports : reports.map((report) => withEligibility(image, partition, report));
+  const fresh = isReplaced ? lossy : lossy.map((report) => withEligibility(partition, report));
   const kept = partition.lossy.filter(
     ({ node }) => node !== target.regained && !fresh.some((other) => other.node === node),
   );
   return [...kept, ...fresh];
-}
-
-function withoutMatchedTerm({ matchedTerm: _term, isShortened: _isShortened, ...report }: LossyReplica): LossyReplica {
-  return report;
 }
 
 function inOrder(partition: Partition, nodes: readonly NodeId[]): readonly NodeId[] {

@@ -1,12 +1,11 @@
 /**
- * The in-sync list of a quorum partition, from feature level 5. Commits and votes never use it.
+ * The in-sync list of a quorum partition. Commits and votes never use it.
  *
  * The leader proposes who has caught up or lags. The controller removes a replica in the batch that fences its node, marks it
  * offline or records the loss of its vote, and adds a new leader or voter, which has just proved that it is complete.
  */
 import type { NodeId } from '../../../../raft/index.ts';
 import { includesVoter } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { applyRecords, availableVoters, partitionVoters } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, PartitionChanged } from '../../metadata/index.ts';
 import { sameNodes, unchanged } from './partition-change.ts';
@@ -34,7 +33,6 @@ export function withQuorumIsrs(image: MetadataImage, records: readonly MetadataR
   const relevant = records.filter((record) => AFFECT_ALL.has(record.kind) || quorumPartitionOf(image, record));
   if (relevant.length === 0) return records;
   const after = applyRecords(image, relevant, image.end, image.term);
-  if (after.featureLevel < FeatureLevel.V5) return records;
   const affected = relevant.some(({ kind }) => AFFECT_ALL.has(kind))
     ? quorumPartitions(image)
     : [...new Set(relevant.flatMap((record) => quorumPartitionOf(image, record) ?? []))];

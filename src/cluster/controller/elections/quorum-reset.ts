@@ -1,5 +1,5 @@
 /**
- * The unclean election of a quorum partition, from feature level 6 (docs/internals/membership.md).
+ * The unclean election of a quorum partition (docs/internals/membership.md).
  *
  * It needs proof that the old quorum is over: so many voters are wiped or removed that the rest is no majority. The live replica
  * with the most complete log becomes the only voter, in a term far above any that the old quorum can have reached.
@@ -7,7 +7,6 @@
  */
 import { isUpToDate, offset, term } from '../../../../raft/index.ts';
 import type { DirectoryId, LogPosition, NodeId, Voter } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { defineMethod, hasFields } from '../../../replication/rpc/index.ts';
 import type { RpcClient } from '../../../replication/rpc/index.ts';
 import { availableVoters, isCordoned, isLive, majorityOf, partitionVoters } from '../../metadata/index.ts';
@@ -67,7 +66,7 @@ export function askPositions(
   partitions: readonly Partition[],
 ): Promise<LogPositions> | null {
   const lost = partitions.filter((each) => each.replication === 'quorum' && isLost(image, each));
-  if (lost.length === 0 || image.featureLevel < FeatureLevel.V6) return null;
+  if (lost.length === 0) return null;
   const found = new Map<string, LogPosition>();
   const ask = async (node: NodeId): Promise<void> => {
     const places = lost.flatMap(({ topicId, index, replicas }) => (replicas.includes(node) ? { topicId, index } : []));
@@ -134,10 +133,6 @@ function refuseReset(image: MetadataImage, partition: Partition, isNamed: boolea
   const isOver = isLost(image, partition);
   if (!isOver && (hasMajority || !isNamed))
     return refusal('election-not-needed', 'it uses quorum replication and elects its own leader');
-  if (image.featureLevel < FeatureLevel.V6)
-    return unavailable(
-      'an unclean election of a quorum partition needs feature level 6: run `flotilla cluster upgrade`',
-    );
   const absent = remainingVoters(image, partition).find((node) => !available.includes(node));
   if (absent === undefined) return null;
   return unavailable(

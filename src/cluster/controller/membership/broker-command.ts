@@ -13,9 +13,8 @@ export interface RegisterBroker extends BrokerLife {
   readonly peer: Endpoint;
   readonly admin: Endpoint;
   readonly rack: string | null;
-  /** The first worker of its machine. Absent: the node itself. Needs feature level 3. */
+  /** The first worker of its machine. Absent: the node itself. */
   readonly machine?: NodeId;
-  /** Absent from nodes of 0.6.0 and earlier. */
   readonly settings?: ReportedSettings;
   /** Must include the cluster's feature level. */
   readonly levels: LevelRange;
@@ -45,6 +44,6 @@ export interface BrokerHeartbeat extends BrokerLife {
   readonly diskAtFloor?: boolean;
   /** See `Broker.hasUncheckedLogs`. */
   readonly hasUncheckedLogs?: boolean;
-  /** Sent from feature level 7, while its registration lacks them. */
+  /** Sent while its registration lacks them. */
   readonly settings?: ReportedSettings;
 }

@@ -20,9 +20,8 @@ import type { LogSink } from '../../../platform/ports/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import type { Outcome } from '../commands/command.ts';
 import type { ControllerClient } from '../commands/controller-client.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../../../platform/feature-level/index.ts';
 import type { FoundReplica } from '../commands/broker-reports.ts';
-import { workersNeedLevel } from './machine-rules.ts';
 import type { Refusal } from '../commands/refusal.ts';
 import type { BrokerHeartbeat, RegisterBroker } from './broker-command.ts';
 
@@ -48,8 +47,6 @@ export interface BrokerLifecyclePorts {
   readonly persistIncarnation: (kind: 'attempted' | 'registered', incarnation: Incarnation) => Promise<void>;
   /** The metadata applied here. */
   readonly image: () => MetadataImage;
-  /** The cluster's feature level. Null until this node has applied the first metadata. */
-  readonly featureLevel: () => number | null;
   /** True when this node can serve (listeners are up). */
   readonly ready: () => boolean;
   readonly hasUncheckedLogs?: () => boolean;
@@ -206,7 +203,8 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { registration, client, found, sink, persistIncarnation } = this.#ports;
-    if (!this.#mayRegister()) return;
+    // Below the floor, the controller may be of a release that would register a worker without its machine.
+    if (registration.machine !== undefined && this.#ports.image().featureLevel < FLOOR_LEVEL) return;
     const command: RegisterBroker = { kind: 'register-broker', ...registration, found: found() };
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');
     if (!this.#running || outcome.kind !== 'answer') return;
@@ -222,23 +220,11 @@ export class BrokerLifecycle {
     if (this.#running) this.#become('fenced');
   }
 
-  /** The first release checks no levels, and its controller would register a worker without its machine. */
-  #mayRegister(): boolean {
-    const { registration, featureLevel, sink } = this.#ports;
-    if (registration.machine === undefined) return true;
-    const level = featureLevel();
-    if (level === null || level >= FeatureLevel.V3) return level !== null;
-    const { message } = workersNeedLevel(registration.node, level);
-    if (message !== this.#refused) sink.log('warn', 'worker is waiting to register', { message });
-    this.#refused = message;
-    return false;
-  }
-
   async #heartbeat(): Promise<void> {
     const { registration, client, clock, image, ready } = this.#ports;
     const { node, incarnation, settings } = registration;
     const applied = image();
-    const own = applied.featureLevel >= FeatureLevel.V7 ? applied.brokers.get(node) : undefined;
+    const own = applied.brokers.get(node);
     const lacksSettings = own?.incarnation === incarnation && own.settings === undefined;
     const command: BrokerHeartbeat = {
       kind: 'broker-heartbeat',

@@ -24,7 +24,7 @@ import {
   uncheckedFlag,
 } from '../../metadata/index.ts';
 import type { Broker, Demotion, MetadataImage, MetadataRecord, Partition } from '../../metadata/index.ts';
-import { FeatureLevel, levelMismatch } from '../../../platform/feature-level/index.ts';
+import { levelMismatch } from '../../../platform/feature-level/index.ts';
 import { withoutMaintenance } from '../autopilot/decide-autopilot.ts';
 import type { BrokerLife, LogReport } from '../commands/broker-reports.ts';
 import { isNeeded } from './decide-demotion.ts';
@@ -68,18 +68,11 @@ export function decideRegisterBroker(
   const ends = new Map(found.map((each) => [`${each.topicId}:${each.partition}`, each]));
   const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> => {
     const log = ends.get(`${partition.topicId}:${partition.index}`);
-    const isMarked = log?.lossy === true && image.featureLevel < FeatureLevel.V5 && partition.replicas.length > 1;
-    return eligibilityOf(partition, command.node, isMarked ? asRebuild(partition, command.node, log) : log, own);
+    return eligibilityOf(partition, command.node, log, own);
   };
   const registered: MetadataRecord = { kind: 'broker-registered', ...life, ...registeredSettings(image, command) };
   const changes = changesWithout(image, [registered], [command.node], context, leavesBehind);
   return { records: [registered, ...changes], answer: done(null) };
-}
-
-/** Below level 5, a rebuild can only mark its log as lossy. A crash can bring that mark back after the replica has joined the ISR. */
-function asRebuild(partition: Partition, node: NodeId, log: LogReport): LogReport {
-  const hasJoined = eligibleReplicas(partition).includes(node) && !isOfflineReplica(partition, node);
-  return { ...log, rebuilding: true, lossy: !(log.rebuilding === true && hasJoined) };
 }
 
 /** What a node's report of its log means for elections. `own`: its data directory is the one that the metadata knows. */
@@ -105,11 +98,7 @@ export function eligibilityOf(
   return { lost: [node], lossy, isReplaced: !own };
 }
 
-function refuseLevels(image: MetadataImage, { node, levels, listeners }: RegisterBroker): Refusal | null {
-  if (listeners !== undefined && image.featureLevel < FeatureLevel.V2) {
-    const next = 'start it with one PLAINTEXT listener and run `flotilla cluster upgrade` first';
-    return refusal('unsupported-feature-level', `the listeners of node ${node} need feature level 2: ${next}`);
-  }
+function refuseLevels(image: MetadataImage, { node, levels }: RegisterBroker): Refusal | null {
   const mismatch = levelMismatch(node, levels, image.featureLevel);
   return mismatch === null ? null : refusal('unsupported-feature-level', mismatch);
 }
@@ -146,7 +135,7 @@ type HeartbeatAnswer = ItemResult<{
   readonly fenced: boolean;
   readonly mayStop: boolean;
   readonly demoted?: boolean;
-  /** The end of the committed metadata, if the sender has applied less. From feature level 5. */
+  /** The end of the committed metadata, if the sender has applied less. */
   readonly metadataEnd?: number;
   /** The nodes that have as little disk space as the sender, or less; absent if no node is low on space. */
   readonly lowOnSpace?: readonly NodeId[];
@@ -173,7 +162,7 @@ export function decideHeartbeat(
   const broker = found.broker;
   const lowOnSpace = context.lowOnSpace(command.diskFull === true ? 'diskFull' : 'lowOnSpace');
   const [diskFull, diskAtFloor] = [context.lowOnSpace('diskFull'), context.lowOnSpace('diskAtFloor')];
-  const isBehind = command.appliedEnd < image.end && image.featureLevel >= FeatureLevel.V5;
+  const isBehind = command.appliedEnd < image.end;
   const answer = (fenced: boolean, mayStop: boolean): HeartbeatAnswer =>
     done({
       fenced,
@@ -196,9 +185,8 @@ export function decideHeartbeat(
   const isChecked = command.hasUncheckedLogs !== true;
   if (!broker.fenced && broker.hasUncheckedLogs === true && command.wantsUnfence && isChecked)
     return { records: unfenceRecords(image, command, context), answer: answer(false, false) };
-  const mayServe = command.wantsUnfence && (isChecked || image.featureLevel >= FeatureLevel.V4);
   const caughtUp = command.appliedEnd > broker.registeredAt && !context.isStuck(broker);
-  if (!broker.fenced || broker.leaving || !mayServe || !caughtUp)
+  if (!broker.fenced || broker.leaving || !command.wantsUnfence || !caughtUp)
     return { records: [], answer: answer(broker.fenced, false) };
   if (broker.demotion !== undefined && !isNeeded(image, broker.node))
     return { records: [], answer: answer(true, false) };

@@ -1,6 +1,5 @@
 /** What a new controller decides first: the founding of the cluster, and the record of its own election. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { autopilotSet } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
@@ -24,7 +23,7 @@ function decideCreateCluster(image: MetadataImage, context: DecisionContext): De
   const level = context.versions.foundingLevel();
   if (level > image.featureLevel) records.push({ kind: 'feature-level-set', level });
   const { autopilot: initialMode = 'off' } = context.defaults;
-  if (level >= FeatureLevel.V6 && initialMode !== 'off') records.push(autopilotSet(image, { initialMode }));
+  if (initialMode !== 'off') records.push(autopilotSet(image, { initialMode }));
   return { records, answer: null };
 }
 

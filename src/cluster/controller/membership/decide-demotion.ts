@@ -7,8 +7,7 @@
  * A successor comes from the ISR or the ELR, as in a failover, so it has every committed record.
  */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { countingReplicas, isLive, isSound, minInsyncReplicas, preferredRacks } from '../../metadata/index.ts';
+import { isLive, isSound, minInsyncReplicas, preferredRacks } from '../../metadata/index.ts';
 import type { Demotion, MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
 import { betterSuccessor, preferring } from '../../serving/index.ts';
 import type { IsrProposal } from '../commands/broker-reports.ts';
@@ -97,7 +96,7 @@ export function isNeeded(image: MetadataImage, node: NodeId): boolean {
     const { replicas, replication, isr, leader } = partition;
     if (leader === node || !replicas.includes(node)) return leader === node;
     if (replication === 'isr') return isr.includes(node) || isr.length < minInsyncReplicas(image, topic, partition);
-    const sound = countingReplicas(image, partition).filter((other) => isSound(image.brokers.get(other)));
+    const sound = partition.isr.filter((other) => isSound(image.brokers.get(other)));
     return 2 * sound.length <= replicas.length;
   };
   return [...image.topicsById.values()].some((topic) => topic.partitions.some((partition) => needs(topic, partition)));
@@ -106,7 +105,7 @@ export function isNeeded(image: MetadataImage, node: NodeId): boolean {
 /** The leader asks to go on alone, although two of its followers could go on without it. */
 export function dropsSoundFollowers(image: MetadataImage, partition: Partition, proposal: IsrProposal): boolean {
   const { leader, isr, replicas } = partition;
-  if (image.featureLevel < FeatureLevel.V4 || isr.length < 2 || proposal.expelled.length > 0) return false;
+  if (isr.length < 2 || proposal.expelled.length > 0) return false;
   if (proposal.isr.some(({ node }) => node !== leader)) return false;
   return replicas.filter((node) => node !== leader && isSound(image.brokers.get(node))).length >= 2;
 }

@@ -1,6 +1,5 @@
 /** Decides which nodes should vote in the metadata group, and records the voters of quorum partitions. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   autopilotSet,
   autopilotState,
@@ -46,8 +45,7 @@ export const CHANGE_VOTER: AdminEntry<ChangeVoter, ItemResult> = {
 export function decideChangeVoter(image: MetadataImage, command: ChangeVoter): Decision<ItemResult> {
   const { change, node } = command;
   const others = image.assignedVoters.filter((each) => each !== node);
-  const refused =
-    refuseLevel(image) ?? (change === 'add' ? refuseAdd(image, command) : refuseRemove(image, command, others));
+  const refused = change === 'add' ? refuseAdd(image, command) : refuseRemove(image, command, others);
   if (refused !== null) return { records: [], answer: { kind: 'refused', refusal: refused } };
   if (change === 'add') return { records: assigned(image, [...others, node], [], node), answer: done(null) };
   const successor = successorOf(image, node, others);
@@ -84,7 +82,7 @@ function assigned(
   const before = autopilotState(image);
   const promoted = [...before.promoted.filter((node) => node !== named && nodes.includes(node)), ...added];
   const isSame = wanted === before.wantedVoters && promoted.join() === before.promoted.join();
-  if (isSame || image.featureLevel < FeatureLevel.V6) return [record];
+  if (isSame) return [record];
   return [record, autopilotSet(image, { wantedVoters: wanted, promoted })];
 }
 
@@ -95,16 +93,8 @@ function assigned(
 function successorOf(image: MetadataImage, node: NodeId, others: readonly NodeId[]): NodeId | undefined {
   const voting = image.voters.map((voter) => voter.node);
   const survivor = voting.includes(node) ? undefined : bestVoter(image, others, liveVoters(image, image.voters));
-  if (survivor !== undefined || image.featureLevel < FeatureLevel.V6 || !isCordoned(image, node)) return survivor;
+  if (survivor !== undefined || !isCordoned(image, node)) return survivor;
   return bestVoter(image, others, openNodes(image));
-}
-
-function refuseLevel({ featureLevel }: MetadataImage): Refusal | null {
-  if (featureLevel >= FeatureLevel.V2) return null;
-  return refusal(
-    'unsupported-feature-level',
-    `voters cannot change at feature level ${featureLevel}; run \`flotilla cluster upgrade\` first`,
-  );
 }
 
 function refuseAdd(image: MetadataImage, { node, directory }: ChangeVoter): Refusal | null {
@@ -187,7 +177,7 @@ export function decideReportQuorumVoters(
   command: ReportQuorumVoters,
 ): Decision<readonly ItemResult[]> {
   return decideReports(image, command, command.reports, (after, report) => {
-    const place = refuseLevel(after) ?? reportedPartition(after, report);
+    const place = reportedPartition(after, report);
     if ('reason' in place) return place;
     const { topicId, index, replication, leader, leaderTerm, version } = place.partition;
     const { reported } = report;

@@ -3,7 +3,6 @@
  * Every voter collects the reports, so a new controller has them at once. See docs/internals/failure-detection.md.
  */
 import type { Incarnation, NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { countMachines, DOMAINS_MIN, FailureDomains, machineOf } from '../../metadata/index.ts';
 import type { Demotion, MetadataImage } from '../../metadata/index.ts';
 
@@ -191,16 +190,16 @@ export class Impairments {
     const node = this.#outliers(image).find((each) => this.#mayDemote(image, each));
     if (node === undefined) return null;
     // Pauses also make the disk probes slow.
-    return { node, demotion: { reason: this.#pausesAlone(image, node) ? 'node-pausing' : 'disk-slow', peers: [] } };
+    return { node, demotion: { reason: this.#pausesAlone(node) ? 'node-pausing' : 'disk-slow', peers: [] } };
   }
 
-  #pausesAlone({ featureLevel }: MetadataImage, node: NodeId): boolean {
-    return featureLevel >= FeatureLevel.V5 && this.#reports.get(node)?.pauses === 'outlier';
+  #pausesAlone(node: NodeId): boolean {
+    return this.#reports.get(node)?.pauses === 'outlier';
   }
 
   /** Nodes with a slow disk or with pauses that are not demoted yet. */
   #outliers(image: MetadataImage): readonly NodeId[] {
-    const nodes = [...this.#reports].filter(([node, { disk }]) => disk === 'outlier' || this.#pausesAlone(image, node));
+    const nodes = [...this.#reports].filter(([node, { disk }]) => disk === 'outlier' || this.#pausesAlone(node));
     return nodes.map(([node]) => node).filter((node) => image.brokers.has(node) && !this.#demoted.has(node));
   }
 

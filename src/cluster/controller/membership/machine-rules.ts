@@ -1,19 +1,10 @@
 /** Keeps the workers of a machine one failure domain when nodes register. See docs/internals/placement.md. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { machineOf } from '../../metadata/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import { refusal } from '../commands/refusal.ts';
 import type { Refusal } from '../commands/refusal.ts';
 import type { RegisterBroker } from './broker-command.ts';
-
-export function workersNeedLevel(node: NodeId, level: number): Refusal {
-  const next = 'upgrade all nodes and run `flotilla cluster upgrade`';
-  return refusal(
-    'unsupported-feature-level',
-    `worker ${node} needs feature level 3, but the cluster is at level ${level}; ${next}`,
-  );
-}
 
 /** The nodes that vote in the metadata group, or are about to. */
 export function votingNodes({ assignedVoters, voters }: MetadataImage): readonly NodeId[] {
@@ -22,7 +13,6 @@ export function votingNodes({ assignedVoters, voters }: MetadataImage): readonly
 
 /** A registered node never changes its machine, so replicas that were placed apart stay apart. */
 export function refuseMachine(image: MetadataImage, { node, machine = node }: RegisterBroker): Refusal | null {
-  if (machine !== node && image.featureLevel < FeatureLevel.V3) return workersNeedLevel(node, image.featureLevel);
   if (!image.brokers.has(node)) return refuseNewNode(image, node, machine);
   const registered = machineOf(image, node);
   if (registered === machine) return null;

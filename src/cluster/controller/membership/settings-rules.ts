@@ -1,6 +1,5 @@
 /** What the controller concludes from the settings that a node reports. See docs/internals/node-settings.md. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   agreeingNodes,
   applyRecords,
@@ -22,7 +21,7 @@ export function refuseInsecure(image: MetadataImage, command: RegisterBroker): R
 /** The part of a registration record that holds the settings. */
 export function registeredSettings(image: MetadataImage, command: RegisterBroker): Pick<Broker, 'settings'> {
   const { node, directory, settings: reported } = command;
-  if (reported === undefined || image.featureLevel < FeatureLevel.V7) return {};
+  if (reported === undefined) return {};
   const before = image.brokers.get(node);
   // Founders register in any order, so the first of them must not decide for the others.
   const joins = before === undefined ? !image.assignedVoters.includes(node) : before.directory !== directory;
@@ -57,9 +56,9 @@ function settingsSet({ node, incarnation }: Broker, settings: NodeSettings): Met
   return { kind: 'broker-settings-set', node, incarnation, settings };
 }
 
-/** A node that registered below feature level 7 sends its settings with a heartbeat. */
+/** A node whose registration lacks its settings sends them with a heartbeat. */
 export function lateSettings(image: MetadataImage, { node, incarnation, settings }: BrokerHeartbeat): MetadataRecord[] {
-  if (settings === undefined || image.featureLevel < FeatureLevel.V7) return [];
+  if (settings === undefined) return [];
   const broker = image.brokers.get(node);
   if (broker?.incarnation !== incarnation || broker.settings !== undefined) return [];
   return [settingsSet(broker, { ...settings, follows: [], differs: [] })];

@@ -4,7 +4,6 @@
  */
 import { nodeId, present, sameVoters } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   addingReplicas,
   applyRecords,
@@ -64,7 +63,7 @@ export interface ReassignPartitions {
     readonly partition: number;
     /** Unchecked node ids. Null cancels the reassignment. */
     readonly replicas: readonly number[] | null;
-    /** From feature level 5: refuse it if the partition has changed. A node's own request must not undo an operator's. */
+    /** Refuse it if the partition has changed. A node's own request must not undo an operator's. */
     readonly expected?: { readonly topicId: string; readonly version: number };
   }[];
   readonly allowReplicationFactorChange: boolean;
@@ -154,7 +153,7 @@ export function decideReassignPartitions(
     return done({ version: partition.version + 1 });
   });
   const placements = [...wishes].flatMap(([topic, { pins, ...wanted }]) =>
-    placementRecords(image, topic, { ...wanted, pinned: withPins(topic, pins) }),
+    placementRecords(topic, { ...wanted, pinned: withPins(topic, pins) }),
   );
   return { records: [...records, ...placements], answer };
 }
@@ -168,7 +167,7 @@ function isOutgrown(image: MetadataImage, topic: Topic, partition: Partition, { 
   if (replicas === null || replicas.length >= intended.length) return false;
   const kept = intended.filter((node) => replicas.includes(node)).map((node) => machineOf(image, node));
   const isSpare = (node: NodeId): boolean => !isCordoned(image, node) && !kept.includes(machineOf(image, node));
-  return !hasDefaultReplicas(image, topic) || [...image.brokers.keys()].some(isSpare);
+  return !hasDefaultReplicas(topic) || [...image.brokers.keys()].some(isSpare);
 }
 
 /** A move by hand to fewer replicas asks for that number. Cancelling a resize takes its number back. */
@@ -188,11 +187,6 @@ function targetOf(
   { replicas }: Item,
   mayResize: boolean,
 ): readonly NodeId[] | Refusal {
-  if (image.featureLevel < FeatureLevel.V2)
-    return refusal(
-      'unsupported-feature-level',
-      'reassignment needs feature level 2; run `flotilla cluster upgrade` first',
-    );
   if (replicas === null)
     return partition.reassignment?.original ?? refusal('no-reassignment', 'no reassignment is in progress');
   const replicationFactor = replicationFactorOf(partition);
@@ -329,7 +323,7 @@ export function withQuorumCompletions<Answer>(
       return sameVoters(partitionVoters(partition), record.reported.voters) ? [] : [record];
     const reported = { ...partition, version: partition.version + 1 };
     const lossy = reported.lossy.length === 0 ? null : reported.lossy.filter(({ node }) => target.includes(node));
-    const isr = image.featureLevel < FeatureLevel.V5 ? target : target.filter((node) => partition.isr.includes(node));
+    const isr = target.filter((node) => partition.isr.includes(node));
     return [record, { ...unchanged(reported), replicas: target, isr, lossy, reassignment: null }];
   });
   return { records: completed, answer };

@@ -312,8 +312,7 @@ export class MoveVerifications implements MoveGate {
     const before = job.holes;
     job.holes = JSON.stringify(replicas.map(({ remaining }) => remaining?.holes));
     for (const { node, failure, remaining } of replicas) {
-      // An older release cannot verify. Waiting for it would block moves during an upgrade.
-      if (failure?.isOlder === false) return `verification on node ${node}: ${failure.reason}`;
+      if (failure !== null) return `verification on node ${node}: ${failure.reason}`;
       if (remaining === null) continue;
       const unasked = job.leaving.find((each) => remaining.unasked.includes(each));
       const unproven = job.leaving.find((each) => remaining.unproven?.includes(each) === true);
@@ -347,9 +346,7 @@ export class MoveVerifications implements MoveGate {
     if (!comparison.replicas.some(({ node, failure }) => failure === null && job.leaving.includes(node))) return null;
     while (this.#running.has(job)) if ((await comparison.step(STEP_BYTES_MAX)) === null) break;
     if (!this.#running.has(job)) return job.obstacle;
-    const failed = comparison.replicas.find(
-      ({ node, failure }) => job.staying.includes(node) && failure?.isOlder === false,
-    );
+    const failed = comparison.replicas.find(({ node, failure }) => job.staying.includes(node) && failure !== null);
     if (failed?.failure) return `verification on node ${failed.node}: ${failed.failure.reason}`;
     // This read may have found new damage.
     return noteDispute(job, comparison.disagreements) ?? this.#obstacle(job);

@@ -11,13 +11,7 @@ import {
   TRANSIENT,
 } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
-import {
-  affectedByPolicies,
-  applyRouting,
-  changeAboveLevel,
-  PARAMETER_COMPONENTS,
-  queueConfigs,
-} from '../../metadata/routing/index.ts';
+import { affectedByPolicies, applyRouting, PARAMETER_COMPONENTS, queueConfigs } from '../../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../../metadata/routing/index.ts';
 import { lifeFields } from '../commands/broker-reports.ts';
 import { layeredChanges } from '../topics/config-changes.ts';
@@ -78,14 +72,14 @@ export const CHANGE_ROUTING: AdminEntry<ChangeRouting, RoutingAnswer> = {
     });
     return {
       change: is.nullable(routingChange),
-      ifMissing: is.unchecked,
-      leader: is.unchecked,
-      ifUnused: is.unchecked,
-      instance: is.unchecked,
-      partitions: is.unchecked,
-      ifTransient: is.unchecked,
-      logEnd: is.unchecked,
-      ifUnreachable: is.unchecked,
+      ifMissing: is.optional(is.flag),
+      leader: is.optional(is.natural),
+      ifUnused: is.optional(is.flag),
+      instance: is.optional(is.text),
+      partitions: is.optional(is.natural),
+      ifTransient: is.optional(is.flag),
+      logEnd: is.optional(is.natural),
+      ifUnreachable: is.optional(is.flag),
     };
   },
   decide: decideRouting,
@@ -102,8 +96,6 @@ export function decideRouting(
   if (typeof verdict !== 'string') return { records: [], answer: verdict };
   if (verdict === 'unchanged' || change === null)
     return { records: [], answer: { kind: 'done', version, changed: false } };
-  const tooNew = changeAboveLevel(change, image.featureLevel);
-  if (tooNew !== null) return { records: [], answer: { kind: 'error', code: 'invalid', message: tooNew } };
   const implied = impliedRecords(image, change, command, context);
   if ('code' in implied) return { records: [], answer: implied };
   const configs = new Map(implied.flatMap((each) => (each.kind === 'config-set' ? [[each.key, each.value]] : [])));
@@ -135,14 +127,7 @@ function impliedRecords(
   const after = applyRouting(image.routing, change);
   return inVhost(change.vhost)
     .filter(affectedByPolicies(image.routing.vhosts, after.vhosts))
-    .flatMap((queue) => configRecords(image, queue, queueConfigs(after, queue, image.featureLevel)));
-}
-
-/** Applies the arguments of existing queues that only the new feature level honours. */
-export function queueConfigsAtLevel(image: MetadataImage, level: number): readonly MetadataRecord[] {
-  return [...image.routing.queues.values()].flatMap((queue) =>
-    configRecords(image, queue, queueConfigs(image.routing, queue, level)),
-  );
+    .flatMap((queue) => configRecords(image, queue, queueConfigs(after, queue)));
 }
 
 /** Undefined for a temporary queue, even if a topic has its name. */
@@ -178,7 +163,7 @@ function queueRecords(
   // The temporary queue of a fenced node gives way.
   const replaced = image.routing.queues.has(name) ? [recordOf({ kind: 'delete-queue', topic: name })] : [];
   if (queue.home !== null) return replaced;
-  const configs = [...queueConfigs(image.routing, queue, image.featureLevel)].map(([key, value]) => ({ key, value }));
+  const configs = [...queueConfigs(image.routing, queue)].map(([key, value]) => ({ key, value }));
   const topic = { name, partitions: 1, replicationFactor: null, assignments: null, configs, internal: false };
   const { records, answer } = decideCreateTopics(
     image,
@@ -224,6 +209,6 @@ function configRecords(
 ): readonly MetadataRecord[] {
   const topic = queue.home === null ? image.topicsByName.get(queue.topic) : undefined;
   if (topic === undefined) return [];
-  const before = queueConfigs(image.routing, queue, image.featureLevel);
-  return layeredChanges(topic, remergedConfigs(topic, before, after), image.featureLevel);
+  const before = queueConfigs(image.routing, queue);
+  return layeredChanges(topic, remergedConfigs(topic, before, after));
 }

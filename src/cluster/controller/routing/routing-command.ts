@@ -17,13 +17,13 @@ export interface ChangeRouting {
   readonly ifUnused?: boolean;
   /** Deleting a queue: only this one (see `queueInstance`), and not a later one of the same name. */
   readonly instance?: string;
-  /** Deleting a queue: refuse if it has more partitions than were sealed. Older controllers ignore it. */
+  /** Deleting a queue: refuse if it has more partitions than were sealed. */
   readonly partitions?: number;
-  /** Deleting a queue: refuse if it has lost `queue.transient`, which it never gets back. From feature level 5. */
+  /** Deleting a queue: refuse if it has lost `queue.transient`, which it never gets back. */
   readonly ifTransient?: true;
   /** With `ifTransient`: all jobs of the tube had lower offsets. */
   readonly logEnd?: number;
-  /** Deleting a temporary queue: keep it if its node has returned. Older controllers ignore it. */
+  /** Deleting a temporary queue: keep it if its node has returned. */
   readonly ifUnreachable?: boolean;
 }
 

@@ -1,6 +1,5 @@
 /** Whether the routing table accepts a change, by RabbitMQ's rules. Nodes use this too, to answer a redeclaration themselves. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { isTransient, queueMode, topicConfig } from '../../metadata/index.ts';
 import type { MetadataImage, Topic } from '../../metadata/index.ts';
 import * as routing from '../../metadata/routing/index.ts';
@@ -54,12 +53,8 @@ export function queueInstance(image: MetadataImage, topic: string): string | und
 export function judgeRouting(image: MetadataImage, command: ChangeRouting): RoutingVerdict {
   const { change } = command;
   if (change === null) return 'unchanged';
-  if (image.featureLevel < FeatureLevel.V2)
-    return refuse('unsupported', 'exchanges and queues need feature level 2: run `flotilla cluster upgrade`');
   const invalid = routing.invalidChange(change);
   if (invalid !== null) return refuse('invalid', invalid);
-  const tooNew = routing.isLevel3Kind(change) ? routing.changeAboveLevel(change, image.featureLevel) : null;
-  if (tooNew !== null) return refuse('invalid', tooNew);
   const table = image.routing;
   switch (change.kind) {
     case 'create-vhost':
@@ -134,11 +129,6 @@ function judgePolicy(image: MetadataImage, scope: routing.PolicyScope, policy: r
   const complexMax = LIMITS.complexPoliciesPerVhost;
   if (others.byName.size >= LIMITS.policiesPerVhost)
     return refuse('full', `a vhost has at most ${LIMITS.policiesPerVhost} policies`);
-  if (others.byName.size >= complexMax && image.featureLevel < FeatureLevel.V3)
-    return refuse(
-      'full',
-      `a vhost has at most ${complexMax} policies below feature level 3: run \`flotilla cluster upgrade\``,
-    );
   if (others.complexCount >= complexMax && !routing.isPlainPattern(policy.pattern))
     return refuse(
       'full',

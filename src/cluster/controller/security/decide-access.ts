@@ -49,11 +49,11 @@ export const CREATE_ACLS: AdminEntry<CreateAcls, readonly ItemResult[]> = {
 
 export function decideCreateAcls(image: MetadataImage, command: CreateAcls): Decision<readonly ItemResult[]> {
   const { acls } = image.security;
-  return decideItems(image, command.acls, (acl, records) => {
+  return decideItems(command.acls, (acl, records) => {
     const invalid = invalidAcl(acl);
     if (invalid !== null) return refused('invalid-request', invalid);
     if (acls.has(aclKey(acl))) return done(null);
-    const ineffective = invalidKeyAcl(acl, image.featureLevel);
+    const ineffective = invalidKeyAcl(acl);
     if (ineffective !== null) return refused('invalid-request', ineffective);
     if (acls.size + records.length >= SECURITY_ENTRIES_MAX)
       return refused('invalid-request', `the cluster has reached its limit of ${SECURITY_ENTRIES_MAX} ACLs`);
@@ -87,7 +87,7 @@ export function decideDeleteAcls(image: MetadataImage, { filters }: DeleteAcls):
   const acls = [...image.security.acls.values()];
   const filtersMax = Math.floor(COMPARISONS_MAX / acls.length);
   const removed = new Set<Acl>();
-  return decideItems(image, filters, (filter, records) => {
+  return decideItems(filters, (filter, records) => {
     if (filters.length > filtersMax)
       return refused('invalid-request', `the request has ${filters.length} filters; send at most ${filtersMax}`);
     const matching = acls.filter((acl) => matchesFilter(acl, filter) && !removed.has(acl));
@@ -126,7 +126,7 @@ export const ALTER_USERS: AdminEntry<AlterUsers, readonly ItemResult[]> = {
 
 export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Decision<readonly ItemResult[]> {
   const { users, accounts, bootstrapped } = image.security;
-  const decision = decideItems(image, command.users, (change, records) => {
+  const decision = decideItems(command.users, (change, records) => {
     const { name, set, remove } = change;
     const before = users.get(name) ?? [];
     const account = accounts.get(name);

@@ -1,6 +1,5 @@
 /** Validates changes of RabbitMQ's users and permissions and turns them into records. A permission and its ACLs change in one batch. */
 import { Buffer } from 'node:buffer';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { HASH_BYTES } from '../../../platform/ports/index.ts';
 import {
   aclKey,
@@ -41,9 +40,7 @@ const CHANGE_ENTRIES_MAX = 1000;
 const RESERVED_NAMES: readonly string[] = ['*', 'ANONYMOUS'];
 
 /** The faults that do not depend on the cluster's users and virtual hosts. An import asks before it changes anything. */
-export function invalidAccountChange({ featureLevel }: MetadataImage, change: AccountChange): string | null {
-  if (featureLevel < FeatureLevel.V3)
-    return "RabbitMQ's users and permissions need feature level 3: run `flotilla cluster upgrade`";
+export function invalidAccountChange(change: AccountChange): string | null {
   if (change.kind === 'delete-user') return null;
   const { user } = change;
   if (user.length === 0 || user.length > SECURITY_NAME_MAX)
@@ -144,7 +141,7 @@ export function decideChangeAccounts(
 }
 
 function decideChange(image: MetadataImage, change: AccountChange): Decision<ItemResult<boolean>> {
-  const invalid = invalidAccountChange(image, change);
+  const invalid = invalidAccountChange(change);
   if (invalid !== null) return refuse(refused('invalid-request', invalid));
   if (change.kind === 'put-user') return putUser(image.security, change);
   if (change.kind === 'set-permission') return setPermission(image, change);

@@ -35,7 +35,7 @@ export const ALTER_QUOTAS: AdminEntry<AlterQuotas, readonly ItemResult[]> = {
 export function decideAlterQuotas(image: MetadataImage, command: AlterQuotas): Decision<readonly ItemResult[]> {
   const { quotas } = image.security;
   const seen = new Set<string>();
-  return decideItems(image, command.entries, (entry, records) => {
+  return decideItems(command.entries, (entry, records) => {
     const id = quotaKey(entry.entity);
     const invalid = invalidEntity(entry.entity) ?? invalidValues(entry);
     if (invalid !== null) return refused('invalid-request', invalid);

@@ -1,5 +1,4 @@
 /** The records that turn one set of configs into another. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { ConfigScope, LayeredConfigs, MetadataRecord, Topic } from '../../metadata/index.ts';
 
 export function configChanges(
@@ -14,14 +13,10 @@ export function configChanges(
   return records;
 }
 
-export function layeredChanges(
-  topic: Topic,
-  { configs, overridden }: LayeredConfigs,
-  level: number,
-): readonly MetadataRecord[] {
+export function layeredChanges(topic: Topic, { configs, overridden }: LayeredConfigs): readonly MetadataRecord[] {
   const { id: topicId, overridden: before } = topic;
   const records = configChanges({ kind: 'topic', topicId }, topic.configs, configs);
   const isSame =
     overridden.size === (before?.size ?? 0) && [...overridden].every(([key, value]) => before?.get(key) === value);
-  return isSame || level < FeatureLevel.V4 ? records : [...records, { kind: 'overrides-set', topicId, overridden }];
+  return isSame ? records : [...records, { kind: 'overrides-set', topicId, overridden }];
 }

@@ -6,7 +6,6 @@
  * elects where nobody could lead. A higher minimum adds nobody to the ELR: records may have committed without those replicas.
  */
 import type { NodeId } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   alteredConfigs,
   applyRecords,
@@ -22,14 +21,12 @@ import {
   isMirroredConfig,
   listOf,
   PREFERRED_RACKS,
-  queueConfigsAboveLevel,
   isTransient,
   TRANSIENT,
   tidyConfigValue,
   topicConfigDefinition,
 } from '../../metadata/index.ts';
 import type { ConfigDefinition, MetadataImage, ConfigScope, MetadataRecord, Topic } from '../../metadata/index.ts';
-import { AUTOPILOT_LEVEL_MESSAGE } from '../autopilot/decide-autopilot.ts';
 import { configChanges, layeredChanges } from './config-changes.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
 import type { AdminEntry } from '../commands/entry.ts';
@@ -134,23 +131,16 @@ function alterResource(image: MetadataImage, change: ResourceChange): readonly M
     const refused = changeOne(target, each, after);
     if (refused !== null) return refused;
   }
-  if (target.topic === undefined) {
-    if (image.featureLevel < FeatureLevel.V6 && [...after.keys()].some((key) => key.startsWith(AUTOPILOT)))
-      return refusal('invalid-config', AUTOPILOT_LEVEL_MESSAGE);
-    if (image.featureLevel < FeatureLevel.V7 && after.has(AUTOPILOT_FACTOR))
-      return refusal('invalid-config', `${AUTOPILOT_FACTOR} needs feature level 7: run \`flotilla cluster upgrade\``);
-    const tooNew = queueConfigsAboveLevel(after, image.featureLevel);
-    return tooNew === null ? configChanges(target.scope, target.configs, after) : refusal('invalid-config', tooNew);
-  }
+  if (target.topic === undefined) return configChanges(target.scope, target.configs, after);
   const named = new Map(change.changes.map(({ key }) => [key, after.get(key) ?? null]));
   // Configuring a tube keeps it. Nor may the right to alter configs become one to delete.
   if (isTransient(target.topic)) named.set(TRANSIENT, null);
   else if (isTransient({ configs: after }))
     return refusal('invalid-config', `${TRANSIENT} can be set only when a queue is created`);
   const altered = alteredConfigs(image, target.topic, named, change.replaceAll);
-  const conflict = invalidQueueConfigs(altered.configs) ?? queueConfigsAboveLevel(altered.configs, image.featureLevel);
+  const conflict = invalidQueueConfigs(altered.configs);
   if (conflict !== null) return refusal('invalid-config', conflict);
-  const records = layeredChanges(target.topic, altered, image.featureLevel);
+  const records = layeredChanges(target.topic, altered);
   return refuseMirrored(image, target.scope, records) ?? records;
 }
 

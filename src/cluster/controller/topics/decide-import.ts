@@ -1,6 +1,5 @@
 /** Decisions about importing topics: whether one may be created, and finishing an import (docs/internals/import.md). */
 import { term } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { IMPORT_KINDS, isQuorumTopic, isSameOwner, isUncheckedIsr, replicationFactorOf } from '../../metadata/index.ts';
 import type {
   ImportOwner,
@@ -24,7 +23,7 @@ export interface TopicImport {
   readonly topicId?: string;
   /** The first term of every partition is above this one. */
   readonly termAbove?: number;
-  /** These partitions get exactly these nodes, and are pinned. Older controllers ignore it. */
+  /** These partitions get exactly these nodes, and are pinned. */
   readonly pinned?: readonly { readonly partition: number; readonly replicas: readonly number[] }[];
 }
 
@@ -114,18 +113,8 @@ export function refuseImport(
   replication: Replication,
   newIds: ReadonlySet<string>,
 ): Refusal | null {
-  if (image.featureLevel < FeatureLevel.V3)
-    return refusal(
-      'unsupported-feature-level',
-      `a ${owner.kind} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``,
-    );
   if (!OWNER_NAME.test(owner.name))
     return refusal('invalid-request', `the name of a ${owner.kind} must be 1 to 249 letters, digits or . _ : -`);
-  if (replication === 'quorum' && owner.kind === 'restore' && image.featureLevel < FeatureLevel.V5)
-    return refusal(
-      'invalid-config',
-      'restoring replication=quorum needs feature level 5: run `flotilla cluster upgrade`',
-    );
   if (replication === 'quorum' && owner.kind === 'mirror')
     return refusal('invalid-config', `a ${owner.kind} cannot use replication=quorum, whose elections take offsets`);
   if (!Number.isInteger(termAbove) || termAbove < 0 || termAbove >= FIRST_TERM_MAX)

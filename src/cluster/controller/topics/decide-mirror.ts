@@ -1,5 +1,4 @@
 /** Decisions about mirrors. A copy and its entry in the mirror change in one batch, and so do a promotion and all of its topics. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   invalidQueueConfigs,
   invalidTopicConfig,
@@ -77,7 +76,7 @@ export type MirrorChange =
       readonly from: number;
       readonly to: number;
     }
-  /** Addresses that the source advertises now. Feature level 7. */
+  /** Addresses that the source advertises now. */
   | { readonly kind: 'source-brokers'; readonly version: number; readonly addresses: readonly string[] }
   | { readonly kind: 'topic-caught-up'; readonly version: number; readonly topicId: string }
   /** Creates the copy, or gives it the source's partitions and configs. */
@@ -174,8 +173,6 @@ export function decideMirror(
 
 /** Why no mirror of this name can be created; null if one can. */
 export function refuseNewMirror(image: MetadataImage, name: string): Refusal | null {
-  if (image.featureLevel < FeatureLevel.V3)
-    return refusal('unsupported-feature-level', 'mirrors need feature level 3: run `flotilla cluster upgrade`');
   if (invalidTopicName(name) !== null)
     return refusal('invalid-request', `a mirror name has 1 to 249 letters, digits, '.', '_' and '-'`);
   if (image.mirrors.has(name)) return refusal('duplicate-resource', `mirror ${name} already exists`);
@@ -184,11 +181,6 @@ export function refuseNewMirror(image: MetadataImage, name: string): Refusal | n
 }
 
 function recordsOf(image: MetadataImage, { name, change }: ChangeMirror, context: DecisionContext): Records | Refusal {
-  if ('settings' in change && change.settings.secret !== undefined && image.featureLevel < FeatureLevel.V4)
-    return refusal(
-      'unsupported-feature-level',
-      "a mirror's secret needs feature level 4: run `flotilla cluster upgrade`",
-    );
   if (change.kind === 'create')
     return refuseNewMirror(image, name) ?? [headerRecord(image, { name, settings: change.settings }, 'running')];
   const mirror = image.mirrors.get(name);
@@ -228,16 +220,13 @@ function changeActive(
         : [];
     case 'force-promote':
       // Records may carry schema ids that the source assigned after the last import.
-      return [
-        headerRecord(image, mirror, 'forcing'),
-        ...(image.featureLevel < FeatureLevel.V4 ? [] : [skipSchemaIds(image.schemas)]),
-      ];
+      return [headerRecord(image, mirror, 'forcing'), skipSchemaIds(image.schemas)];
     case 'advance':
       return change.phase === 'promoted'
         ? [...endRecords(image, mirror, change.copies ?? []), ...finish(image, mirror)]
         : [headerRecord(image, mirror, change.phase)];
     case 'source-brokers':
-      return image.featureLevel < FeatureLevel.V7 ? [] : [withKnownBrokers(mirror, change.addresses)];
+      return [withKnownBrokers(mirror, change.addresses)];
     case 'sync-topic':
       return syncTopic(image, mirror, change.topic, change.source, context);
     case 'topic-problem':
@@ -275,7 +264,6 @@ function changedEntry(
 
 /** A topic that failed while copying may differ from its source anywhere, so its ends say nothing. */
 function endRecords(image: MetadataImage, mirror: Mirror, copies: readonly CopyEnds[]): Records {
-  if (image.featureLevel < FeatureLevel.V4) return [];
   return copies.flatMap(({ topicId, stableEnds, ends }) => {
     const topic = image.topicsById.get(topicId)?.name ?? '';
     const entry = mirror.topics.get(topic);
@@ -412,7 +400,7 @@ function createCopy(
       sourceTopicId: source.id,
       starts,
       safeUntil,
-      ...(image.featureLevel >= FeatureLevel.V4 && { isFirstCopy: true }),
+      isFirstCopy: true,
     }),
   ];
 }

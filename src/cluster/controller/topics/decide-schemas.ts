@@ -3,16 +3,13 @@
  *
  * The controller parses no schema. The node that took the request does that, and sends the basis of its verdict along.
  */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import {
   applySchemaChange,
   COMPATIBILITY_LEVELS,
   contextOf,
   CONTRACT_SETTINGS,
-  contractBytes,
   effectiveSettings,
-  findReferenced,
   findVersion,
   GLOBAL,
   isContext,
@@ -114,27 +111,6 @@ type Plan = { readonly changes: readonly SchemaChange[]; readonly versions: read
 
 const refused = (reason: SchemaRefusal['reason'], message: string): SchemaRefusal => ({ reason, message });
 
-/** The node that takes the request asks too, because an older controller would drop the fields that it does not know. */
-export function schemaLevelRefusal(
-  { schemas, featureLevel }: MetadataImage,
-  operation: SchemaOperation,
-): SchemaRefusal | null {
-  if (operation.kind === 'read' || featureLevel >= FeatureLevel.V4) return null;
-  if (featureLevel < FeatureLevel.V3)
-    return refused('not-permitted', 'the schema registry needs feature level 3: run `flotilla cluster upgrade`');
-  const needsLevel4 = (what: string): SchemaRefusal =>
-    refused('unprocessable', `${what} need feature level 4: run \`flotilla cluster upgrade\``);
-  if (contextOf(operation.subject) !== '') return needsLevel4('schema contexts');
-  if (operation.kind === 'configure' && contractBytes(operation.settings) > 0)
-    return needsLevel4('aliases, compatibility groups, and rule sets or metadata in a config');
-  if (operation.kind !== 'register') return null;
-  if (operation.schema.ruleSet !== undefined) return needsLevel4('rule sets');
-  const dangles =
-    operation.id !== null &&
-    operation.schema.references.some((each) => findReferenced(schemas, operation.subject, each) === undefined);
-  return dangles ? needsLevel4('references to missing versions') : null;
-}
-
 export const CHANGE_SCHEMAS: AdminEntry<ChangeSchemas, SchemaAnswer> = {
   sender: 'admin',
   fields() {
@@ -179,7 +155,7 @@ export const CHANGE_SCHEMAS: AdminEntry<ChangeSchemas, SchemaAnswer> = {
 
 export function decideSchemas(image: MetadataImage, { operation }: ChangeSchemas): Decision<SchemaAnswer> {
   const { schemas } = image;
-  const plan = schemaLevelRefusal(image, operation) ?? withinLimit(schemas, planOf(schemas, operation));
+  const plan = withinLimit(schemas, planOf(schemas, operation));
   if ('reason' in plan) return { records: [], answer: { revision: schemas.revision, versions: [], refusal: plan } };
   return {
     records: plan.changes.map((change) => ({ kind: 'schema-changed', change })),

@@ -1,5 +1,4 @@
 /** Creates, configures and removes the subscriptions of a topic. Repeating a command after an unknown outcome is safe. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   hasRoomFor,
   invalidConfigValue,
@@ -30,7 +29,7 @@ export interface ChangeSubscription {
 
 export interface SubscriptionRefusal {
   readonly kind: 'error';
-  readonly code: 'not-found' | 'conflict' | 'invalid' | 'full' | 'unsupported';
+  readonly code: 'not-found' | 'conflict' | 'invalid' | 'full';
   readonly message: string;
 }
 
@@ -74,8 +73,6 @@ export function decideSubscription(image: MetadataImage, command: ChangeSubscrip
 
 function subscribable(image: MetadataImage, { topicId, group }: ChangeSubscription): Topic | SubscriptionRefusal {
   const topic = image.topicsById.get(topicId);
-  if (image.featureLevel < FeatureLevel.V3)
-    return refused('unsupported', 'the configs of a subscription need feature level 3: run `flotilla cluster upgrade`');
   if (topic === undefined) return refused('not-found', 'the topic has been deleted');
   if (queueMode(topic) !== 'subscriptions')
     return refused('conflict', `topic ${topic.name} was not created with queue.mode=subscriptions`);

@@ -5,7 +5,6 @@
  */
 import { nodeId } from '../../../../raft/index.ts';
 import type { NodeId, Random } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   brokerConfig,
   collisionKey,
@@ -23,7 +22,6 @@ import {
   placementOf,
   preferredRacks,
   QUEUE_MODE,
-  queueConfigsAboveLevel,
   queueMode,
   queueNumber,
   readOnlyReason,
@@ -78,7 +76,7 @@ export interface NewTopic {
   readonly configs: readonly { readonly key: string; readonly value: string }[];
   readonly internal: boolean;
   readonly importing?: TopicImport;
-  /** Starts the topic's id, so that a sender that has to repeat its request can recognize the topic. Older controllers ignore it. */
+  /** Starts the topic's id, so that a sender that has to repeat its request can recognize the topic. */
   readonly idPrefix?: string;
 }
 
@@ -177,7 +175,7 @@ function createTopic(
   const refused =
     refuseName(topic.name, existing?.name ?? similar) ??
     refuseConfigs(configs) ??
-    refuseQueue(image, configs) ??
+    refuseQueue(configs) ??
     (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
   if (refused !== null) return refused;
   const leaderRacks = preferredRacks(image, { configs: new Map(configs.map(({ key, value }) => [key, value])) });
@@ -207,7 +205,7 @@ function createTopic(
   const wanted = wantedAtCreation(image, topic, replicationFactor, context);
   const named = topic.assignments === null ? importing?.pinned?.map(({ partition }) => partition) : assignments.keys();
   const pinned = withPins({}, [...(named ?? [])]);
-  progress.records.push(...placementRecords(image, { id: topicId }, { ...wanted, pinned }));
+  progress.records.push(...placementRecords({ id: topicId }, { ...wanted, pinned }));
   return { topicId, partitions: assignments.length, replicationFactor, configs };
 }
 
@@ -294,11 +292,9 @@ function refuseConfigs(configs: readonly TopicConfig[]): Refusal | null {
   return null;
 }
 
-function refuseQueue(image: MetadataImage, list: readonly TopicConfig[]): Refusal | null {
+function refuseQueue(list: readonly TopicConfig[]): Refusal | null {
   const configs = new Map(list.map(({ key, value }) => [key, value]));
-  if (queueMode({ configs }) !== null && image.featureLevel < FeatureLevel.V2)
-    return refusal('invalid-config', `queues need feature level ${FeatureLevel.V2}: run \`flotilla cluster upgrade\``);
-  const conflict = invalidQueueConfigs(configs) ?? queueConfigsAboveLevel(configs, image.featureLevel);
+  const conflict = invalidQueueConfigs(configs);
   return conflict === null ? null : refusal('invalid-config', conflict);
 }
 
@@ -507,7 +503,7 @@ export function decideCreatePartitions(
     for (const [index, replicas] of added.entries())
       records.push(partitionCreated(image, topic.id, topic.partitions.length + index, replicas, replication, racks));
     const pins = item.assignments === null ? [] : added.map((_, index) => topic.partitions.length + index);
-    records.push(...placementRecords(image, topic, { pinned: withPins(topic, pins) }));
+    records.push(...placementRecords(topic, { pinned: withPins(topic, pins) }));
     return done(null);
   });
   return { records: command.validateOnly ? [] : records, answer };

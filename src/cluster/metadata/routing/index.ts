@@ -7,10 +7,16 @@ export { affectedByPolicies, isPlainPattern } from './policy-set.ts';
 export { cappedPolicy, DEFAULT_LOCK_MS, isQuorum, operatorPolicyOf } from './settings.ts';
 export { exchangeSettings, policyOfExchange, policyOfQueue, queueConfigs, queueSettings } from './settings.ts';
 export type { QueueSettings } from './settings.ts';
-export { argumentsConfigs, COMPARED_QUEUE_ARGUMENTS, SQL_FILTER_ARGUMENT, ZERO_TTL_MS } from './settings.ts';
+export {
+  argumentsConfigs,
+  level2QueueConfigs,
+  COMPARED_QUEUE_ARGUMENTS,
+  SQL_FILTER_ARGUMENT,
+  ZERO_TTL_MS,
+} from './settings.ts';
 export { applyRouting, bindingKey, builtInExchanges, canonical, DEFAULT_VHOST } from './table.ts';
 export { exchangeKey, findExchange, policiesIn, sizeOf } from './table.ts';
 export { intervalMs, isStream, isStreamTopic, STREAM_ARGUMENTS } from './streams.ts';
 export type { PolicyScope, RoutingTable } from './table.ts';
 export * from './types.ts';
-export { changeAboveLevel, invalidChange, isLevel3Kind, LENIENT_QUEUE_KEYS, ROUTING_LIMITS } from './validation.ts';
+export { invalidChange, isLevel3Kind, LENIENT_QUEUE_KEYS, ROUTING_LIMITS } from './validation.ts';

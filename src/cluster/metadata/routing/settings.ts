@@ -3,7 +3,6 @@
  * Where both set a number, the lower one applies. Otherwise the argument does.
  */
 import { DURATION_MAX_MS } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { isStream, streamConfigs } from './streams.ts';
 import type { RoutingTable } from './table.ts';
 import type { Arguments, DeclaredQueue, Exchange, Policy } from './types.ts';
@@ -183,22 +182,15 @@ export function ignoresDeliveryLimit({ arguments: given }: DeclaredQueue, policy
   return !isQuorum(given) && given['x-delivery-limit'] === undefined && deadLetterExchange === undefined;
 }
 
-/** `level` matters only for topic configs, which all versions in a cluster must derive alike. */
-export function queueSettings(
-  table: RoutingTable,
-  queue: DeclaredQueue,
-  level: number = FeatureLevel.V3,
-): QueueSettings {
+export function queueSettings(table: RoutingTable, queue: DeclaredQueue): QueueSettings {
   if (isStream(queue.arguments)) return settingsOf({}, {});
   const policy = effectivePolicy(table, queue);
   const settings = settingsOf(queue.arguments, policy?.definition ?? {});
-  return level >= FeatureLevel.V3 && ignoresDeliveryLimit(queue, policy)
-    ? { ...settings, deliveryLimit: null }
-    : settings;
+  return ignoresDeliveryLimit(queue, policy) ? { ...settings, deliveryLimit: null } : settings;
 }
 
-/** Feature level 2 counts stored bytes, and ignores the arguments behind the others. */
-function level3Configs({
+/** A declaration is not compared with these configs of another protocol's queue. */
+function tuningConfigs({
   delayedRetry,
   graceMs,
   bytesMax,
@@ -212,7 +204,10 @@ function level3Configs({
   };
 }
 
-function configsOf(settings: QueueSettings, level: number): readonly (readonly [string, string])[] {
+function configsOf(
+  settings: QueueSettings,
+  more: ReturnType<typeof tuningConfigs> = {},
+): readonly (readonly [string, string])[] {
   const configs = {
     'queue.ttl.ms': settings.ttlMs,
     'queue.max.length': settings.lengthMax,
@@ -223,22 +218,32 @@ function configsOf(settings: QueueSettings, level: number): readonly (readonly [
     'queue.lock.ms': settings.lockMs === null ? null : Math.min(settings.lockMs, DURATION_MAX_MS),
     // The engine then hands dead letters to the forwarder, which finds the exchange in the table.
     'queue.dead.letter': settings.deadLetterExchange === null ? null : 'topic',
-    ...(level >= FeatureLevel.V3 && level3Configs(settings)),
+    ...more,
   };
   return Object.entries(configs).flatMap(([key, value]) => (value === null ? [] : [[key, String(value)] as const]));
 }
 
 /** The topic configs that a queue of another protocol must have, to be declared with these arguments. */
 export function argumentsConfigs(given: Arguments): ReadonlyMap<string, string> {
-  return new Map(configsOf(settingsOf({ ...given, 'x-queue-type': null }, {}), FeatureLevel.V2));
+  return new Map(configsOf(settingsOf({ ...given, 'x-queue-type': null }, {})));
 }
 
-/** All topic configs of a replicated queue at this feature level. */
-export function queueConfigs(table: RoutingTable, queue: DeclaredQueue, level: number): ReadonlyMap<string, string> {
+/** All topic configs of a replicated queue. */
+export function queueConfigs(table: RoutingTable, queue: DeclaredQueue): ReadonlyMap<string, string> {
   if (isStream(queue.arguments)) {
     const own = streamConfigs(queue, effectivePolicy(table, queue)?.definition ?? {});
     return new Map(Object.entries({ ...MESSAGE_SIZE, ...own }));
   }
-  const base = Object.entries({ ...DEFAULT_CONFIGS, ...queue.configs, 'queue.mode': 'queue' });
-  return new Map([...base, ...configsOf(queueSettings(table, queue, level), level)]);
+  const settings = queueSettings(table, queue);
+  return new Map([...baseConfigs(queue), ...configsOf(settings, tuningConfigs(settings))]);
+}
+
+function baseConfigs(queue: DeclaredQueue): readonly (readonly [string, string])[] {
+  return Object.entries({ ...DEFAULT_CONFIGS, ...queue.configs, 'queue.mode': 'queue' });
+}
+
+/** What feature level 2 derived for a queue. Only its migration needs this. */
+export function level2QueueConfigs(table: RoutingTable, queue: DeclaredQueue): ReadonlyMap<string, string> {
+  const settings = settingsOf(queue.arguments, effectivePolicy(table, queue)?.definition ?? {});
+  return new Map([...baseConfigs(queue), ...configsOf(settings)]);
 }

@@ -84,7 +84,6 @@ export interface ParameterId {
   readonly name: string;
 }
 
-/** Feature level 3. */
 export interface Parameter extends ParameterId {
   readonly value: ArgumentValue;
 }

@@ -1,7 +1,6 @@
 /** The checks of a routing change that need no table: names, arguments and policy definitions. */
 import { compileSqlFilter, DURATION_MAX_MS } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { invalidHashArguments, isHashType, routingTypeOf } from './hash-exchanges.ts';
+import { invalidHashArguments } from './hash-exchanges.ts';
 import { CLUSTER_NAME, LIMIT_NAMES } from './parameters.ts';
 import { DELAYED_RETRY_TYPES, GRACE_MAX_MS, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { intervalMs, invalidStream, isStream } from './streams.ts';
@@ -24,7 +23,7 @@ export const ROUTING_LIMITS = {
   argumentsBytes: 16 << 10,
   vhosts: 1000,
   policiesPerVhost: 20_000,
-  /** Of those whose pattern is not plain. Below feature level 3, of all. */
+  /** Of those whose pattern is not plain. */
   complexPoliciesPerVhost: 256,
   /** Of all entries, as JSON. */
   tableBytes: 16 << 20,
@@ -59,7 +58,7 @@ const QUEUE_KEYS: Readonly<Record<string, Check>> = {
   'dead-letter-routing-key': shortText,
 };
 
-const LEVEL_3_KEYS: Readonly<Record<string, Check>> = {
+const QUORUM_KEYS: Readonly<Record<string, Check>> = {
   'delayed-retry-type': oneOf(...DELAYED_RETRY_TYPES, 'disabled'),
   'delayed-retry-min': integer(1, DURATION_MAX_MS),
   'delayed-retry-max': integer(1, DURATION_MAX_MS),
@@ -76,7 +75,7 @@ const STREAM_KEYS: Readonly<Record<string, Check>> = {
 
 /** Existing programs may give these arguments any value, so an invalid one is reported instead of refused. */
 export const LENIENT_QUEUE_KEYS: Readonly<Record<string, Check>> = {
-  ...LEVEL_3_KEYS,
+  ...QUORUM_KEYS,
   'dead-letter-strategy': oneOf('at-most-once', 'at-least-once'),
 };
 
@@ -92,7 +91,7 @@ export const QUEUE_ARGUMENTS: Readonly<Record<string, Check>> = {
 
 export const POLICY_KEYS: Readonly<Record<string, Check>> = {
   ...QUEUE_KEYS,
-  ...LEVEL_3_KEYS,
+  ...QUORUM_KEYS,
   ...STREAM_KEYS,
   'alternate-exchange': shortText,
 };
@@ -182,13 +181,6 @@ function invalidPolicy({ name, pattern, applyTo, priority, definition }: Policy)
   return invalidName('a policy name', name) ?? invalidArguments(definition, POLICY_KEYS, owner);
 }
 
-function level3Value(change: RoutingChange, definition: Arguments): string | undefined {
-  const type = change.kind === 'declare-exchange' ? routingTypeOf(change.exchange) : null;
-  if (isHashType(type)) return `the exchange type ${JSON.stringify(type)}`;
-  const overflow = change.kind === 'declare-queue' ? change.queue.arguments['x-overflow'] : definition['overflow'];
-  return overflow === 'reject-publish-dlx' ? `overflow=${overflow}` : undefined;
-}
-
 const OPERATOR_KEYS: readonly string[] = [
   'message-ttl',
   'expires',
@@ -222,30 +214,8 @@ function invalidParameter({ component, owner, name, value }: Parameter): string 
   return Number.isSafeInteger(value) ? invalidName('the owner of a limit', owner) : `${name} must be an integer`;
 }
 
-/** An older controller would not know such a change, or would take it for another, so nodes refuse it themselves. */
+/** Feature level 2 has no such record. */
 export const isLevel3Kind = (change: RoutingChange): boolean => 'parameter' in change || 'operator' in change;
-
-/** Why the change needs a higher feature level; null if it does not. */
-export function changeAboveLevel(change: RoutingChange, level: number): string | null {
-  if (level >= FeatureLevel.V3) return null;
-  if (isLevel3Kind(change)) {
-    const subject = 'parameter' in change ? `a ${change.parameter.component} parameter` : 'an operator policy';
-    return `${subject} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
-  }
-  if (change.kind === 'declare-queue' && isStream(change.queue.arguments))
-    return `x-queue-type=stream needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
-  const definition = change.kind === 'set-policy' ? change.policy.definition : {};
-  const timeout =
-    change.kind === 'declare-queue' ? change.queue.arguments['x-consumer-timeout'] : definition['consumer-timeout'];
-  const option =
-    Number(timeout) >= 2 ** 31
-      ? `a consumer-timeout above ${2 ** 31 - 1} ms`
-      : (level3Value(change, definition) ??
-        Object.keys(definition).find((key) => Object.hasOwn(LEVEL_3_KEYS, key) || Object.hasOwn(STREAM_KEYS, key)));
-  return option === undefined
-    ? null
-    : `${option} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
-}
 
 /** Why no table would accept the change; null if one might. */
 export function invalidChange(change: RoutingChange): string | null {

@@ -1,5 +1,5 @@
 /**
- * The schema registry's part of the metadata image, from feature level 3, and the changes to it.
+ * The schema registry's part of the metadata image, and the changes to it.
  *
  * A schema is stored once under its id. A subject is a list of versions, each of which names an id. Nothing here parses a schema.
  */
@@ -23,7 +23,6 @@ export const REGISTRY_MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IM
 export const CONTRACT_SETTINGS = ['defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'] as const;
 /** `alias` names the subject that this one stands for, and `compatibilityGroup` a property of the metadata. */
 export const NAME_SETTINGS = ['alias', 'compatibilityGroup'] as const;
-/** These need feature level 4. */
 export const TEXT_SETTINGS = [...CONTRACT_SETTINGS, ...NAME_SETTINGS] as const;
 
 export type ContractSettings = { readonly [Key in (typeof TEXT_SETTINGS)[number]]?: string };

@@ -67,7 +67,7 @@ function readTags({ tags, administrator }: Fields): readonly string[] | null {
 }
 
 /** A string is the fault, which never repeats a password or a hash. */
-export function readUser(call: ApiCall, name: string, fields: Fields): RabbitUser | string {
+export function readUser(name: string, fields: Fields): RabbitUser | string {
   const [password, saltedHash] = [fields['password'] ?? '', fields['password_hash'] ?? ''];
   const tags = readTags(fields);
   if (tags === null) return 'tags must be a list of strings, or one string with commas';
@@ -82,7 +82,7 @@ export function readUser(call: ApiCall, name: string, fields: Fields): RabbitUse
   const change = { kind: 'put-user', user: name, tags, passwordHash, credentials: null, ifMissing: false } as const;
   return (
     invalidPassword(password) ??
-    invalidAccountChange(call.node.image(), change) ?? { name, tags, password: password || null, passwordHash }
+    invalidAccountChange(change) ?? { name, tags, password: password || null, passwordHash }
   );
 }
 
@@ -107,7 +107,7 @@ export function invalidPermission(
   const { authorizer, allowIfNoAcl } = node.security.settings;
   if (!authorizer) return 'this cluster runs without authorizer=true, so no permission would be enforced';
   if (allowIfNoAcl) return 'with allow.everyone.if.no.acl.found=true, the user would reach more than this permission';
-  return invalidAccountChange(node.image(), { kind: 'set-permission', user, vhost, patterns });
+  return invalidAccountChange({ kind: 'set-permission', user, vhost, patterns });
 }
 
 function isApplied(security: SecurityImage, change: AccountChange): boolean {
@@ -165,7 +165,7 @@ export async function changeAccounts(
     const invalid =
       change.kind === 'set-permission' && change.patterns !== null
         ? invalidPermission(call, change.user, change.vhost, change.patterns)
-        : invalidAccountChange(node.image(), change);
+        : invalidAccountChange(change);
     if (invalid !== null) throw new ApiError(400, invalid);
   }
   const results: ChangeResult[] = [];

@@ -2,8 +2,8 @@
  * DescribeTopicPartitions: topics with their partitions and ELR, page by page (KIP-966). Topics come sorted by name; the
  * cursor names the first partition of the next page.
  */
-import { countingReplicas, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
-import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
+import { invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
+import type { Topic } from '../../../cluster/metadata/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { API_TABLE, errorCode, TOPIC_OPERATIONS, ZERO_UUID } from '../../../kafka-wire/index.ts';
@@ -48,7 +48,7 @@ export function describeTopicPartitionsHandler(broker: BrokerView): ApiHandler {
       const from = cursor !== null && cursor.topicName === name ? Math.max(0, cursor.partitionIndex) : 0;
       const page = topic.partitions.slice(from, from + left);
       left -= page.length;
-      topics.push(describe(image, topic, page, live));
+      topics.push(describe(topic, page, live));
       if (from + page.length < topic.partitions.length) {
         nextCursor = { topicName: name, partitionIndex: from + page.length };
         break;
@@ -59,7 +59,6 @@ export function describeTopicPartitionsHandler(broker: BrokerView): ApiHandler {
 }
 
 function describe(
-  image: MetadataImage,
   topic: Topic,
   page: Topic['partitions'],
   live: readonly number[],
@@ -79,7 +78,7 @@ function describe(
       leaderId: available ? (record.leader ?? -1) : -1,
       leaderEpoch: record.leaderTerm,
       replicaNodes: record.replicas,
-      isrNodes: countingReplicas(image, record),
+      isrNodes: record.isr,
       eligibleLeaderReplicas: record.elr,
       lastKnownElr: [],
       offlineReplicas: record.replicas.filter((node) => !live.includes(node) || isOfflineReplica(record, node)),

@@ -7,7 +7,7 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import { inSlicesIfLong, mapRows, Scheduler } from '../../../../storage/index.ts';
 import type { Steps } from '../../../../storage/index.ts';
-import { brokersOn, countingReplicas, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
+import { brokersOn, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../../cluster/metadata/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
@@ -32,12 +32,7 @@ export interface MetadataOptions {
   readonly controller: () => NodeId | null;
 }
 
-function partitionResponse(
-  image: MetadataImage,
-  record: Partition,
-  live: readonly number[],
-  version: number,
-): PartitionResponse {
+function partitionResponse(record: Partition, live: readonly number[], version: number): PartitionResponse {
   const offline = record.replicas.filter((node) => !live.includes(node) || isOfflineReplica(record, node));
   const { leader } = record;
   const available = leader !== null && live.includes(leader);
@@ -50,18 +45,13 @@ function partitionResponse(
     leaderId: available ? leader : -1,
     leaderEpoch: record.leaderTerm,
     replicaNodes: record.replicas,
-    isrNodes: countingReplicas(image, record),
+    isrNodes: record.isr,
     offlineReplicas: offline,
   };
 }
 
-function* topicResponse(
-  image: MetadataImage,
-  topic: Topic,
-  live: readonly number[],
-  version: number,
-): Steps<TopicResponse> {
-  const partitions = yield* mapRows(topic.partitions, (record) => partitionResponse(image, record, live, version));
+function* topicResponse(topic: Topic, live: readonly number[], version: number): Steps<TopicResponse> {
+  const partitions = yield* mapRows(topic.partitions, (record) => partitionResponse(record, live, version));
   return { errorCode: 0, name: topic.name, topicId: topic.id, isInternal: topic.internal, partitions };
 }
 
@@ -91,15 +81,10 @@ function missing(name: string | null, topicId: string, code: number, version: nu
 /** A topic to describe, or the error for one. */
 type Found = Topic | TopicResponse;
 
-function* describe(
-  image: MetadataImage,
-  found: readonly Found[],
-  live: readonly number[],
-  version: number,
-): Steps<TopicResponse[]> {
+function* describe(found: readonly Found[], live: readonly number[], version: number): Steps<TopicResponse[]> {
   const responses: TopicResponse[] = [];
   for (const each of found) {
-    responses.push('errorCode' in each ? each : yield* topicResponse(image, each, live, version));
+    responses.push('errorCode' in each ? each : yield* topicResponse(each, live, version));
     if (responses.length % TOPICS_PER_STEP === 0) yield;
   }
   return responses;
@@ -151,7 +136,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       .filter(({ node, fenced }) => !fenced && !(node === broker.self && hidesSelf))
       .map(({ node, kafka, rack }) => ({ nodeId: node, host: kafka.host, port: kafka.port, rack }));
     const live = brokers.map(({ nodeId }) => nodeId);
-    const known = yield* describe(image, yield* topicsOf(request, context, image), live, context.version);
+    const known = yield* describe(yield* topicsOf(request, context, image), live, context.version);
     const topics = hidesSelf && brokers.length > 0 ? known.map(withoutPartitionErrors) : known;
     // The client will ask again, and this node may never learn of the new leaders.
     if (hidesSelf && context.work !== undefined) context.work.reads = topics.flatMap(leaderless);

@@ -9,7 +9,6 @@
  * offset that the leader could serve is one that they have, or will have in a moment.
  */
 import type { NodeId } from '../../../../raft/index.ts';
-import { countingReplicas } from '../../../cluster/metadata/index.ts';
 import type { BrokerView, FoundPartition } from './broker-view.ts';
 
 /** How the leader chooses who serves a consumer. `leader`: itself, always. */
@@ -20,7 +19,7 @@ export function preferredReplica(broker: BrokerView, { record }: FoundPartition,
   const { brokers } = broker.image();
   const own = brokers.get(broker.self)?.rack ?? null;
   if (own === rack) return null;
-  const counting = countingReplicas(broker.image(), record);
+  const counting = record.isr;
   const found = record.replicas.find((node) => {
     const replica = brokers.get(node);
     return node !== broker.self && replica?.rack === rack && !replica.fenced && counting.includes(node);

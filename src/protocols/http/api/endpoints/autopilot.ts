@@ -1,10 +1,9 @@
 /** Endpoints for Autopilot: its report, maintenance, and unpinning. The mode is the cluster config `autopilot`. */
 import { Type } from '@sinclair/typebox';
 import { millis, nodeId } from '../../../../../raft/index.ts';
-import { AUTOPILOT_LEVEL_MESSAGE, DESCRIBE_AUTOPILOT } from '../../../../cluster/controller/index.ts';
+import { DESCRIBE_AUTOPILOT } from '../../../../cluster/controller/index.ts';
 import type { AutopilotChange } from '../../../../cluster/controller/index.ts';
 import { AUTOPILOT_MODES } from '../../../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import type { ObservedNode } from '../../observed-node.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
@@ -15,13 +14,7 @@ const TIMEOUT = millis(10_000);
 const MAINTENANCE_MAX_MS = 30 * 86_400_000;
 const NO_CONTROLLER = 'the controller did not respond; retry';
 
-/** Below this level, the controller may be a release that cannot read the request. */
-function requireLevel(node: ObservedNode): void {
-  if (node.image().featureLevel < FeatureLevel.V6) throw new ApiError(409, AUTOPILOT_LEVEL_MESSAGE);
-}
-
 async function submit(node: ObservedNode, change: AutopilotChange): Promise<number> {
-  requireLevel(node);
   const outcome = await node.commands().submit({ kind: 'change-autopilot', change }, TIMEOUT);
   if (outcome.kind !== 'answer') throw new ApiError(503, NO_CONTROLLER);
   if (outcome.answer.kind === 'refused') throw new ApiError(404, outcome.answer.refusal.message);
@@ -39,7 +32,6 @@ const report = endpoint({
   }),
   returns: Autopilot,
   async handle({ node, allows, query: { mode = null } }) {
-    requireLevel(node);
     const controller = node.metadataLeader;
     const result = controller === null ? null : await node.rpc.call(controller, DESCRIBE_AUTOPILOT, { mode });
     if (result?.kind !== 'ok' || result.value === null) throw new ApiError(503, NO_CONTROLLER);

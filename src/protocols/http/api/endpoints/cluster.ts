@@ -5,12 +5,7 @@ import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
 import { GroupAdmin } from '../../../../client/index.ts';
 import { assessHealth } from '../../../../cluster/health/index.ts';
 import type { TimelineEvent } from '../../../../cluster/metadata-log/index.ts';
-import {
-  countingReplicas,
-  countReassignments,
-  ifGoneForGood,
-  IF_MAJORITY_IS_LOST,
-} from '../../../../cluster/metadata/index.ts';
+import { countReassignments, ifGoneForGood, IF_MAJORITY_IS_LOST } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import {
   byQueueName,
@@ -231,7 +226,7 @@ const replicas = endpoint({
       ...names,
       partition: each.index,
       leader: liveLeader(image, each),
-      isr: countingReplicas(image, each),
+      isr: each.isr,
     }));
     return { total: all.length, replicas: rows };
   },

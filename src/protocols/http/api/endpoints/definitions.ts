@@ -184,7 +184,7 @@ function aclStep(call: ApiCall, acl: Acl): Step {
   const step = { kind: 'acl', name: describeAcl(acl), changes: [], error: null } satisfies Partial<Step>;
   if (call.node.image().security.acls.has(aclKey(acl))) return { ...step, action: 'unchanged' };
   const error = call.node.security.authorizer.enabled
-    ? (invalidAcl(acl) ?? invalidKeyAcl(acl, call.node.image().featureLevel))
+    ? (invalidAcl(acl) ?? invalidKeyAcl(acl))
     : 'this cluster runs without authorizer=true';
   return { ...step, action: 'create', error, apply: () => failureOf(createAcl(call, acl)) };
 }

@@ -21,8 +21,8 @@ const STOMP_DEFAULTS: Configs = {
 const isDynamic = (key: string): boolean => topicConfigDefinition(key)?.dynamic === true;
 
 /** For a file without `overridden`: a config that an argument or a policy would replace was an override. */
-export function impliedOverridden({ routing, featureLevel }: MetadataImage, queue: DeclaredQueue): Overridden {
-  const merged = queueConfigs(routing, queue, featureLevel);
+export function impliedOverridden({ routing }: MetadataImage, queue: DeclaredQueue): Overridden {
+  const merged = queueConfigs(routing, queue);
   const defaults = 'queue.order' in queue.configs ? STOMP_DEFAULTS : {};
   const replaced = Object.entries(queue.configs).filter(
     ([key, value]) => isDynamic(key) && merged.get(key) !== value && defaults[key] !== value,

@@ -6,12 +6,7 @@ import type { Steps } from '../../../../../storage/index.ts';
 import { AdminClient } from '../../../../client/index.ts';
 import { assessHealth, HEALTH_STATES } from '../../../../cluster/health/index.ts';
 import type { PartitionFacts } from '../../../../cluster/health/index.ts';
-import {
-  alteredConfigs,
-  countingReplicas,
-  queueMode,
-  topicReplicationFactor,
-} from '../../../../cluster/metadata/index.ts';
+import { alteredConfigs, queueMode, topicReplicationFactor } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { byQueueName, configValue, matchesQueue, queueNames } from '../../../../operations/index.ts';
 import { liveLeader, partitionFacts, stalenessOf } from '../../health-facts.ts';
@@ -205,7 +200,7 @@ const partitions = endpoint({
       .flatMap((index) => topic.partitions[index] ?? [])
       .map((record) => {
         const { index: partition, leaderTerm: term } = record;
-        const isr = countingReplicas(image, record);
+        const isr = record.isr;
         const reportOf = (node: number | null) => reports.get(node ?? -1)?.find((each) => each.partition === partition);
         const leader = liveLeader(image, record);
         const replicas = record.replicas.map((node) => ({

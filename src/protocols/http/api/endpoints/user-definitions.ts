@@ -107,7 +107,7 @@ class UserImport {
     if (this.#users.has(name)) return failed('user', name, 'the file defines it twice');
     this.#users.set(name, null);
     if (this.#isAdministrator(name)) return this.#skip(name, 'this name already administers the cluster');
-    const user = readUser(this.#call, name, item);
+    const user = readUser(name, item);
     if (hasUser(node.image().security, name))
       return typeof user !== 'string' && (await hasSecret(this.#call, user))
         ? { kind: 'user', name, action: 'unchanged', changes: [], error: null }

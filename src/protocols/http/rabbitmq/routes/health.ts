@@ -1,11 +1,5 @@
 /** The health checks. Each responds with 200, or with 503 and the reason. */
-import {
-  countingReplicas,
-  countMachines,
-  machineOf,
-  partitionTolerance,
-  whyIrreplaceable,
-} from '../../../../cluster/metadata/index.ts';
+import { countMachines, machineOf, partitionTolerance, whyIrreplaceable } from '../../../../cluster/metadata/index.ts';
 import type { Partition, Topic } from '../../../../cluster/metadata/index.ts';
 import { isoTime } from '../../../../message/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
@@ -118,7 +112,7 @@ async function quorumCritical(call: ManagementCall): Promise<HttpAnswer> {
     call,
     undefined,
     (topic, partition) =>
-      countingReplicas(image, partition).some((node) => machineOf(image, node) === machine) &&
+      partition.isr.some((node) => machineOf(image, node) === machine) &&
       partitionTolerance(image, topic, partition) === 0,
   );
   return failed('stopping this node would make the metadata quorum or a partition unavailable', { queues });

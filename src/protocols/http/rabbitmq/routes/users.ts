@@ -98,7 +98,7 @@ async function setUser(call: ManagementCall): Promise<HttpAnswer> {
   for (const field of ['limits', 'permissions'])
     if (isObject(body[field]) && Object.entries(body[field]).some(([name, value]) => limits.get(name) !== value))
       throw unsupported(`${field} in the body of a user; set them through their own route`);
-  const user = readUser(call, changeable(call, call.param('user')), body);
+  const user = readUser(changeable(call, call.param('user')), body);
   if (typeof user === 'string') throw badRequest(user);
   const passwordHash = node.image().security.accounts.get(user.name)?.passwordHash ?? null;
   const kept = {

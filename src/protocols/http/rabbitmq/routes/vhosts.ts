@@ -1,5 +1,5 @@
 /** The routes that list, create and delete virtual hosts, with their metadata and the sums of their queues. */
-import { changeAboveLevel, invalidChange, vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
+import { invalidChange, vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
 import { metadataJson, metadataParameter } from '../../api/endpoints/parameter-definitions.ts';
 import { valueOf } from '../../api/queue-calls.ts';
 import { routingOf } from '../../api/routing-calls.ts';
@@ -61,10 +61,7 @@ export const VHOST_ROUTES: readonly ManagementRoute[] = [
     if (!Array.isArray(call.body['tags'])) textField(call.body, 'tags', '');
     const parameter = metadataParameter(call.node.image().routing, vhost, call.body);
     // Checked first, so that a refusal leaves no new virtual host.
-    const invalid =
-      parameter &&
-      (invalidChange({ kind: 'set-parameter', parameter }) ??
-        changeAboveLevel({ kind: 'set-parameter', parameter }, call.node.image().featureLevel));
+    const invalid = parameter && invalidChange({ kind: 'set-parameter', parameter });
     if (invalid !== null) throw badRequest(invalid);
     valueOf(await routingOf(call).createVhost(vhost));
     if (parameter !== null) valueOf(await routingOf(call).setParameter(parameter));
