@@ -22,6 +22,11 @@ export class AbortedBatches {
     this.#coming = [...aborted].sort((left, right) => left.firstOffset - right.firstOffset);
   }
 
+  /** The transactions that have not ended in the batches so far, for a reader that continues behind them. */
+  get remaining(): readonly AbortedFrom[] {
+    return [...Array.from(this.#producers, (producerId) => ({ producerId, firstOffset: 0 })), ...this.#coming];
+  }
+
   /** Whether this batch is left out; batches come in the order of the log. */
   leavesOut(batch: Uint8Array): boolean {
     if (this.#coming.length + this.#producers.size === 0) return false;

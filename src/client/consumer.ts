@@ -6,13 +6,12 @@
  *       └▶ of partitions that nobody leads: who does now?
  * ```
  *
- * Positions move only over whole batches that were handed out. A log that was cut (the new leader says where terms
+ * Positions move only over records that were handed out. A log that was cut (the new leader says where terms
  * part) or trimmed (OFFSET_OUT_OF_RANGE) moves the position, and says so by an event: silence would be a lie.
  */
 import type { LogRecord } from '../../storage/batch/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
 import type { Decoded } from '../kafka-wire/index.ts';
-import type { AbortedFrom } from './aborted-batches.ts';
 import { AdminClient } from './admin-client.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { BACKOFF_MAX_MS } from './client-options.ts';
@@ -20,8 +19,9 @@ import type { KafkaClient } from './kafka-client.ts';
 import { groupBy } from './leader-requests.ts';
 import type { TopicPartition } from './leader-requests.ts';
 import type { OffsetPlace } from './log-offsets.ts';
-import { openBatches } from './open-batches.ts';
-import type { OpenOptions } from './open-batches.ts';
+import { bytesOf, openBatches } from './open-batches.ts';
+import type { Batches, OpenedBatches, OpenOptions } from './open-batches.ts';
+import { UnopenedBatches } from './unopened-batches.ts';
 
 export interface ConsumerAssignment {
   readonly topic: string;
@@ -116,9 +116,14 @@ const UNKNOWN_TOPIC_ID = errorCode('UNKNOWN_TOPIC_ID');
 const NOBODY = -1;
 /** A partition that resumes waits for the fetch from its leader that is under way. */
 const PAUSED_WAIT_MS = 100;
-/** Of the compressed batches in one response, and of one partition in it. The rest is fetched again. */
+/** Of the compressed batches that are opened at once, and of one partition among them. The rest waits for a later poll. */
 const INFLATED_BYTES_MAX = 32 << 20;
 const PARTITION_INFLATED_BYTES_MAX = 8 << 20;
+/** What a fetch asks of a partition while there is no room for unopened batches. A node sends at least one batch. */
+const SMALL_FETCH_BYTES = 16 << 10;
+
+const inflatedShare = (partitions: number): number =>
+  Math.min(PARTITION_INFLATED_BYTES_MAX, INFLATED_BYTES_MAX / partitions);
 
 export class Consumer {
   readonly #client: KafkaClient;
@@ -136,6 +141,7 @@ export class Consumer {
   readonly #byTopic = new Map<string, Map<number, Reading>>();
   readonly #toleratesUnreadable: ConsumerOptions['toleratesUnreadable'];
   #partitionBytesLimit: number | null = null;
+  readonly #unopened: UnopenedBatches<Reading>;
   readonly #onEvent: (event: ConsumerEvent) => void;
   /** What is on its way: one fetch per node, or (of {@link NOBODY}) the question who leads. */
   readonly #fetches = new Map<number, Promise<number>>();
@@ -151,6 +157,7 @@ export class Consumer {
   constructor(client: KafkaClient, options: ConsumerOptions) {
     this.#client = client;
     this.#admin = new AdminClient(client);
+    this.#unopened = new UnopenedBatches(client.ports.clock);
     this.#onEvent = options.onEvent ?? ((): void => undefined);
     this.#onOutage = options.onOutage;
     this.#toleratesUnreadable = options.toleratesUnreadable;
@@ -197,6 +204,7 @@ export class Consumer {
     if (ofTopic === undefined || reading === undefined) return;
     reading.isRemoved = true;
     this.#readings.delete(reading);
+    this.#unopened.delete(reading);
     ofTopic.delete(partition);
     if (ofTopic.size === 0) this.#byTopic.delete(topic);
     if (reading.readyFrom !== null) this.#ready = this.#ready.filter((each) => this.#readingOf(each) !== undefined);
@@ -208,7 +216,7 @@ export class Consumer {
     return reading?.readyFrom ?? reading?.position ?? null;
   }
 
-  /** Lowers `partitionBytesMax` for the next fetches. Null restores it. */
+  /** Limits what is fetched of a partition, and the memory of the records that it hands out at once. Null lifts the limit. */
   limitPartitionBytes(bytes: number | null): void {
     this.#partitionBytesLimit = bytes;
   }
@@ -240,12 +248,17 @@ export class Consumer {
       try {
         for (const topic of this.#topics()) await this.#client.topic(topic);
         this.#unknownSince = null;
+        this.#openUnopened();
+        if (this.#ready.length > 0) return this.#takeReady();
         this.#startFetches();
         if (this.#isFinished()) return this.#takeReady();
-        if (this.#fetches.size === 0 && [...this.#readings].some(this.#isPaused)) return this.#takeReady();
-        if (this.#fetches.size === 0) throw refusal(errorCode('LEADER_NOT_AVAILABLE'), 'fetch');
+        const waits: Promise<number | void>[] = [...this.#fetches.values()];
+        // A partition may be waiting for room, which the passing of time can make.
+        if (waits.length === 0 && this.#unopened.isFull) waits.push(this.#client.sleep(PAUSED_WAIT_MS));
+        if (waits.length === 0 && [...this.#readings].some(this.#isPaused)) return this.#takeReady();
+        if (waits.length === 0) throw refusal(errorCode('LEADER_NOT_AVAILABLE'), 'fetch');
         const woken = new Promise<void>((resolve) => (this.#wake = resolve));
-        const node = await Promise.race([...this.#fetches.values(), woken]);
+        const node = await Promise.race([...waits, woken]);
         if (node === undefined) return this.#takeReady();
         this.#fetches.delete(node);
       } catch (error) {
@@ -318,10 +331,24 @@ export class Consumer {
     return found.offset ?? (await this.#find(topic, partition, 'latest'));
   }
 
+  /** Continues with what earlier fetches have left, for the partitions that are not paused. */
+  #openUnopened(): void {
+    const wanted = this.#unopened.list().filter(([reading]) => !this.#isPaused(reading));
+    let bytes = 0;
+    for (const [reading, batches] of wanted) {
+      if (bytes >= INFLATED_BYTES_MAX) break;
+      const { records, rest } = this.#open(reading, batches, inflatedShare(wanted.length));
+      this.#unopened.onOpened(reading, rest);
+      for (const record of records) bytes += bytesOf(record);
+    }
+    this.#unopened.dropStuck();
+  }
+
   #startFetches(): void {
     const byLeader = new Map<number, Reading[]>();
     for (const reading of this.#readings) {
       if (reading.fetching || (reading.position ?? -1) >= reading.until || this.#isPaused(reading)) continue;
+      if (!this.#unopened.mayFetch(reading)) continue;
       const leader = this.#client.leaderOf(reading.topic, reading.partition)?.leader ?? NOBODY;
       if (this.#fetches.has(leader)) continue;
       if (byLeader.get(leader)?.push(reading) === undefined) byLeader.set(leader, [reading]);
@@ -380,6 +407,7 @@ export class Consumer {
   /** One fetch; false: metadata is stale. */
   async #read(node: number, readings: readonly Reading[]): Promise<boolean> {
     const { maxWaitMs, requestTimeoutMs, minBytes, bytesMax, partitionBytesMax, isolation } = this.#options;
+    const roomBytes = this.#unopened.isFull ? SMALL_FETCH_BYTES : Infinity;
     const topics = readings.map((reading) => {
       if (reading.moves !== this.#client.moves) Object.assign(reading, { moves: this.#client.moves, lastTerm: -1 });
       const { topic, partition, position, lastTerm } = reading;
@@ -389,7 +417,7 @@ export class Consumer {
         currentLeaderEpoch: this.#client.leaderOf(topic, partition)?.term ?? -1,
         fetchOffset: position ?? 0,
         lastFetchedEpoch: lastTerm,
-        partitionMaxBytes: Math.min(partitionBytesMax, this.#partitionBytesLimit ?? Infinity),
+        partitionMaxBytes: Math.min(partitionBytesMax, this.#partitionBytesLimit ?? Infinity, roomBytes),
       };
       return { topic, topicId: reading.topicId ?? undefined, partitions: [asked] };
     });
@@ -403,7 +431,7 @@ export class Consumer {
     const answer = await this.#client.on(node, API_TABLE.fetch.schema, body, maxWaitMs + requestTimeoutMs);
     if (answer.errorCode !== 0) throw refusal(answer.errorCode, 'fetch');
     const filled = answer.responses.flatMap(({ partitions }) => partitions.filter(({ records }) => records?.length));
-    const inflatedBytesMax = Math.min(PARTITION_INFLATED_BYTES_MAX, INFLATED_BYTES_MAX / filled.length);
+    const inflatedBytesMax = inflatedShare(filled.length);
     let isFresh = true;
     const asked = groupBy(readings, ({ partition }) => partition);
     for (const { topic, topicId, partitions } of answer.responses) {
@@ -447,9 +475,10 @@ export class Consumer {
     reading.highWatermark = answer.highWatermark;
     reading.lastStableOffset = answer.lastStableOffset;
     if (answer.records !== null && answer.records.length > 0) {
-      this.#open(reading, answer.records, answer.abortedTransactions ?? [], inflatedBytesMax);
+      const batches = { bytes: answer.records, aborted: answer.abortedTransactions ?? [] };
+      this.#unopened.onFetched(reading, this.#open(reading, batches, inflatedBytesMax).rest);
       if (this.#readings.delete(reading)) this.#readings.add(reading);
-    }
+    } else if (position >= answer.lastStableOffset) this.#unopened.onFetched(reading, null);
     return true;
   }
 
@@ -484,13 +513,18 @@ export class Consumer {
     return true;
   }
 
-  #open(reading: Reading, bytes: Uint8Array, aborted: readonly AbortedFrom[], inflatedBytesMax: number): void {
+  #open(
+    reading: Reading,
+    { bytes, aborted }: Batches,
+    inflatedBytesMax: number,
+  ): Pick<OpenedBatches, 'records' | 'rest'> {
     const { topic, partition } = reading;
-    const { records, position, lastTerm, unreadable } = openBatches(bytes, {
+    const { records, position, lastTerm, unreadable, rest } = openBatches(bytes, {
       from: reading.position ?? 0,
       aborted,
       batchBytesMax: this.#options.batchBytesMax,
       inflatedBytesMax,
+      recordBytesMax: this.#partitionBytesLimit,
       isVerified: this.#isVerified,
     });
     if (unreadable !== null)
@@ -500,9 +534,11 @@ export class Consumer {
       );
     reading.lastTerm = lastTerm ?? reading.lastTerm;
     reading.position = position;
-    if (records[0] === undefined) return;
-    reading.readyFrom ??= records[0].offset;
-    const { highWatermark, lastStableOffset } = reading;
-    this.#ready.push({ topic, partition, records, position, highWatermark, lastStableOffset });
+    if (records[0] !== undefined) {
+      reading.readyFrom ??= records[0].offset;
+      const { highWatermark, lastStableOffset } = reading;
+      this.#ready.push({ topic, partition, records, position, highWatermark, lastStableOffset });
+    }
+    return { records, rest: position < reading.until ? rest : null };
   }
 }

@@ -1,6 +1,7 @@
 /** What a reader of the committed leaves out of a fetch. */
 import { expect, it } from 'vitest';
 import { AbortedBatches } from '../../src/client/aborted-batches.ts';
+import { openBatches } from '../../src/client/open-batches.ts';
 import { buildBatch, buildControlBatch, markerBody, stampBatch } from '../../storage/batch/index.ts';
 import { offset, term } from '../../raft/index.ts';
 
@@ -48,4 +49,28 @@ it('leaves out the batches of an aborted transaction up to its marker, of that p
 it('leaves nothing out where nothing was aborted, and nothing that is not transactional', () => {
   expect(new AbortedBatches([]).leavesOut(data(7, 1))).toBe(false);
   expect(new AbortedBatches([{ producerId: 7, firstOffset: 0 }]).leavesOut(data(7, 1, false))).toBe(false);
+});
+
+it('leaves out the same batches when a fetch is opened one record at a time', () => {
+  const batches = [
+    data(7, 0),
+    data(9, 1),
+    data(9, 2),
+    data(7, 3),
+    marker(7, 4, 'abort'),
+    data(7, 5),
+    data(7, 6),
+    data(8, 7),
+  ];
+  const aborted = [
+    { producerId: 7, firstOffset: 0 },
+    { producerId: 8, firstOffset: 7 },
+  ];
+  const steps = [];
+  for (let from = 0, rest = { bytes: Buffer.concat(batches), aborted }; rest !== null;) {
+    const opened = openBatches(rest.bytes, { from, aborted: rest.aborted, batchBytesMax: 1000, recordBytesMax: 1 });
+    steps.push(opened.records.map((record) => record.offset));
+    [from, rest] = [opened.position, opened.rest];
+  }
+  expect(steps).toEqual([[1], [2], [5], [6]]);
 });

@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { startCluster } from '../../chaos/testing.ts';
 import { AmqpClient } from '../../chaos/wire/amqp-client.ts';
-import { headOf } from '../../src/client/api/topics/fetch-buffer.ts';
+import { openBatches } from '../../src/client/open-batches.ts';
+import { buildBatch } from '../../storage/batch/index.ts';
 import { PROTOCOLS } from '../../src/config/index.ts';
 import { connectLogOn } from '../../src/log/remote/index.ts';
 import { sleep } from '../../src/platform/ports/index.ts';
@@ -160,7 +161,12 @@ it('records that a congested consumer keeps of a fetch', async () => {
   const kept = [];
   await expectNothingPinned(
     () => undefined,
-    (body) => kept.push(headOf([{ key: null, value: Buffer.from(body), headers: [] }], 1)),
+    (body) => {
+      const bytes = buildBatch({ records: [{ key: null, value: Buffer.from(body), timestamp: 0 }] });
+      kept.push(
+        openBatches(Buffer.from(bytes), { from: 0, aborted: [], batchBytesMax: Infinity, recordBytesMax: 1 }).records,
+      );
+    },
   );
   expect(kept).toHaveLength(COUNT);
 });

@@ -49,8 +49,8 @@ describe('a partition in trouble', () => {
     await fill('healthy', 0);
     await cluster.until(() => seen.length >= 8, 2000);
     expect(seen).toEqual(upTo(8));
-    expect(add.mock.contexts[0].bytes).toBeGreaterThan(128 << 20);
-    expect(add.mock.contexts[0].bytes).toBeLessThan(160 << 20);
+    expect(add.mock.contexts[0].bytes).toBeGreaterThan(96 << 20);
+    expect(add.mock.contexts[0].bytes).toBeLessThan(128 << 20);
   });
 
   it.each([{ group: 'g' }, { group: 'g', from: 'latest' }, {}])(

@@ -5,7 +5,6 @@ import type { ConsumedRecords } from '../../consumer.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import { groupBy, partitionName, topicsOf } from '../../leader-requests.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
-import { headOf } from './fetch-buffer.ts';
 import type { CallSource } from './handler-call.ts';
 import { LoweredCommits } from './lowered-commits.ts';
 import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
@@ -116,15 +115,9 @@ export class AssignmentReader {
 
   #push({ topic, partition, records }: ConsumedRecords): void {
     const runner = this.#byTopic.get(topic)?.[partition];
-    const share = runner?.isIdle === true ? this.#context.shared.buffer.share(this.#runners.length) : null;
-    const kept = share === null ? records : headOf(records, share);
-    runner?.push(kept);
-    if (runner !== undefined && kept.length > 0) this.#lowered?.onRecords(runner);
-    const dropped = records[kept.length];
-    if (dropped === undefined) return;
-    this.#consumer.remove(topic, partition);
-    if (runner !== undefined) this.#lowered?.onRemoved(runner);
-    this.#consumer.add({ topic, partition, from: { offset: dropped.offset } });
+    if (runner === undefined) return;
+    runner.push(records);
+    this.#lowered?.onRecords(runner);
   }
 
   /** Stops fetching for the cancelled and paused runners, and starts those that have become idle. */
