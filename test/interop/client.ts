@@ -102,7 +102,7 @@ function jarsOf(name: string, version: string): string {
   const home = join(cache, name);
   mkdirSync(home, { recursive: true });
   cpSync(driver('java'), home, { recursive: true });
-  once(`kafka-clients-${version}`, () =>
+  once(`kafka-jars-${version}`, () =>
     succeed(
       'jars of Kafka cannot be fetched (apt-get install openjdk-17-jdk-headless maven)',
       'mvn',
@@ -112,11 +112,11 @@ function jarsOf(name: string, version: string): string {
       join(home, 'pom.xml'),
       `-Dkafka.version=${version}`,
       'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies',
-      `-DoutputDirectory=${join(home, 'lib')}`,
+      `-DoutputDirectory=${join(home, `lib-${version}`)}`,
       '-DincludeScope=runtime',
     ),
   );
-  return join(home, 'lib', '*');
+  return join(home, `lib-${version}`, '*');
 }
 
 /** Compiles a program of `drivers/java`; the command that runs it, but for its arguments. */
@@ -139,7 +139,7 @@ function javaProgram(name: string, version: string, program: string, compileJars
   return ['java', '-Xmx256m', '-XX:+UseSerialGC', '-cp', `${classes}:${jars}`, program];
 }
 
-const NEWEST_JAVA = ['java', '4.3.1'] as const;
+const NEWEST_JAVA = ['java', '4.4.0'] as const;
 
 /**
  * Compiled with the newest client, so that there is one driver; behaviours that call what an older one lacks are absent

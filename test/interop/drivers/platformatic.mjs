@@ -213,7 +213,7 @@ async function groupAdmin(brokers, topic) {
   return withAdmin(brokers, async (admin) => {
     const described = async () => {
       const found = (await admin.describeGroups({ groups: [groupId] })).get(groupId);
-      return [found.state, found.protocolType, found.members.size];
+      return [found.state.toUpperCase(), found.protocolType, found.members.size];
     };
     const remove = () => outcomeOf(admin.deleteGroups({ groups: [groupId] }));
     const outcome = {

@@ -666,7 +666,7 @@ public final class Driver {
     for (var behaviour : behaviours.entrySet()) {
       if (!wanted.isEmpty() && !wanted.contains(behaviour.getKey())) continue;
       // Kafka 3.9 has only stubs of the share consumer.
-      if (behaviour.getKey().startsWith("share-") && org.apache.kafka.common.utils.AppInfoParser.getVersion().startsWith("3.")) continue;
+      if (behaviour.getKey().startsWith("share-") && KafkaUtils.version().startsWith("3.")) continue;
       Object outcome;
       try {
         outcome = behaviour.getValue().apply(arguments[1] + "-" + behaviour.getKey());

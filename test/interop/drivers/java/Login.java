@@ -35,7 +35,7 @@ record Login(String user, String password, String mechanism) {
 
   /** Kafka 4.3 still takes the options of 3.9, but adds a deprecation warning to the output. */
   private static String configOption(String tool) {
-    if (!org.apache.kafka.common.utils.AppInfoParser.getVersion().startsWith("3.")) return "--command-config";
+    if (!KafkaUtils.version().startsWith("3.")) return "--command-config";
     return switch (tool) {
       case "ConsoleProducer" -> "--producer.config";
       case "consumer.ConsoleConsumer" -> "--consumer.config";

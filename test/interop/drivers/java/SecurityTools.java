@@ -4,7 +4,6 @@ import java.util.*;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import org.apache.kafka.common.utils.Exit;
 
 /**
  * kafka-acls, kafka-configs and kafka-console-producer on a secure cluster. A step's outcome is the exit code with the sorted output lines,
@@ -130,7 +129,7 @@ final class SecurityTools {
     printed.reset();
     System.setOut(capture);
     System.setErr(capture);
-    Exit.setExitProcedure((code, message) -> {
+    KafkaUtils.onExit(code -> {
       throw new ToolExit(code);
     });
     try {
@@ -140,7 +139,7 @@ final class SecurityTools {
       if (error.getCause() instanceof ToolExit exit) return exit.code;
       throw error;
     } finally {
-      Exit.resetExitProcedure();
+      KafkaUtils.resetExit();
       System.setOut(out);
       System.setErr(err);
     }
