@@ -34,7 +34,6 @@ export function lazySchemas(node: NodeServices): SchemaService {
       security: node.security,
       image: () => node.image(),
       commands: () => node.commands(),
-      isRegistered: node.serving.isRegistered,
       untilApplied: (applied, timeoutMs) => node.untilApplied(applied, timeoutMs),
     }));
   };

@@ -6,6 +6,7 @@ import type { Encoded, Outcome, ParsedSchema, SchemaSource } from './schema.ts';
 export type SchemaJob =
   | { readonly kind: 'texts'; readonly source: SchemaSource }
   | { readonly kind: 'serialized'; readonly source: SchemaSource }
+  | { readonly kind: 'resolved'; readonly source: SchemaSource; readonly normalize: boolean }
   | {
       readonly kind: 'encode';
       readonly source: SchemaSource;
@@ -21,6 +22,7 @@ export interface SchemaJobResults {
   readonly encode: Encoded;
   readonly decode: string;
   readonly serialized: string;
+  readonly resolved: string;
   readonly incompatibilities: readonly string[];
 }
 
@@ -43,6 +45,7 @@ export function createJobs(): (job: SchemaJob) => Outcome<SchemaJobResults[Schem
     if (job.kind === 'texts')
       return { ok: true, value: { canonical: schema.canonical, flaw: schema.flaw, normalized: schema.normalized() } };
     if (job.kind === 'serialized') return { ok: true, value: schema.serialized() };
+    if (job.kind === 'resolved') return schema.resolved(job.normalize);
     if (job.kind === 'encode') return schema.encode(job.json, job.message);
     if (job.kind === 'decode') return schema.decode(Buffer.from(job.payload));
     const writer = parse(job.writer);

@@ -46,6 +46,10 @@ class Schema implements ParsedSchema {
     return this.#format.serialized?.(fileName) ?? this.canonical;
   }
 
+  resolved(normalize: boolean): Outcome<string> {
+    return attempt(() => this.#format.resolved?.(normalize) ?? this.canonical);
+  }
+
   incompatibilities(writer: ParsedSchema): readonly string[] {
     if (writer.type !== this.type)
       return [`the reader's schema type is ${this.type} and the writer's is ${writer.type}`];

@@ -31,6 +31,8 @@ export interface ParsedSchema {
   normalized(): string;
   /** The text for `format=serialized`: a FileDescriptorProto in base64, or the canonical text of the other formats. */
   serialized(fileName?: string): string;
+  /** The text for `format=resolved`: an Avro schema that defines the types of its references, or else the canonical text. */
+  resolved(normalize: boolean): Outcome<string>;
   /** Why this schema cannot read all that `writer` can write; empty if it can. BACKWARD is `next.incompatibilities(previous)`. */
   incompatibilities(writer: ParsedSchema): readonly string[];
   /** @param message a Protobuf message's name; the default is the first in the file */
@@ -61,6 +63,7 @@ export interface FormatSchema {
   readonly flaw?: string | null;
   normalized(): string;
   serialized?(fileName: string): string;
+  resolved?(normalize: boolean): string;
   incompatibilities(writer: this): Iterable<string>;
   encode(json: string, message: string | undefined): Buffer | Encoded;
   decode(payload: Buffer): string;

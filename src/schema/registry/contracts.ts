@@ -2,11 +2,17 @@
  * The rules and metadata that a new version gets: the config's defaults, then its own or else the latest version's, then the
  * config's overrides. Serializers register bare schemas, which would otherwise end a subject's validation and encryption.
  */
-import { contractBytes, contractSource, effectiveSettings } from '../../cluster/metadata/schemas/index.ts';
+import {
+  contractBytes,
+  contractSource,
+  effectiveSettings,
+  schemaOf,
+  versionsOf,
+} from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaState } from '../../cluster/metadata/schemas/index.ts';
 import { RULE_LISTS } from '../client/index.ts';
 import type { RuleSet } from '../client/index.ts';
-import { readMetadata, readRuleSet } from './input.ts';
+import { isUnset, readMetadata, readRuleSet } from './input.ts';
 import type { JsonObject, SchemaInput } from './input.ts';
 
 interface Metadata {
@@ -47,6 +53,21 @@ export function withContract(state: SchemaState, subject: string, body: JsonObje
       .map(parse<Metadata>)
       .reduce(mergeMetadata),
     ruleSet: [settings.defaultRuleSet, ruleSet, settings.overrideRuleSet].map(parse<RuleSet>).reduce(mergeRules),
+  };
+}
+
+/** A registration with only metadata or rules applies them to the latest version, and keeps what it does not name. */
+export function withLatestSchema(state: SchemaState, subject: string, body: JsonObject): JsonObject {
+  const latest = versionsOf(state, subject, false).at(-1);
+  if (latest === undefined || !isUnset(body['schema'], 0) || !(body['metadata'] || body['ruleSet'])) return body;
+  const stored = schemaOf(state, subject, latest.id);
+  return {
+    ...body,
+    schema: stored.text,
+    schemaType: stored.type,
+    references: stored.references,
+    metadata: body['metadata'] ?? parse(inheritedMetadata(stored)),
+    ruleSet: body['ruleSet'] ?? parse(stored.ruleSet),
   };
 }
 

@@ -43,6 +43,28 @@ export class SchemaParser {
     return this.#run({ kind: 'serialized', source: sourceOf(state, stored) });
   }
 
+  /** @param checkAccess gets each subject whose types the result may show */
+  resolved(state: SchemaState, stored: SchemaInput, checkAccess: (subject: string) => void): Promise<string> {
+    return this.#run({ kind: 'resolved', source: sourceOf(state, stored, checkAccess), normalize: false });
+  }
+
+  /** The last of `versions` whose schema is `content` once the types of its references are written out. */
+  async findResolved(
+    state: SchemaState,
+    subject: string,
+    content: SchemaContent,
+    versions: readonly SubjectVersion[],
+  ): Promise<SubjectVersion | undefined> {
+    const checkTime = this.#timeLimit(versions);
+    for (const version of versions.toReversed()) {
+      checkTime();
+      const source = sourceOf(state, schemaOf(state, subject, version.id));
+      const text = await this.#attempt({ kind: 'resolved', source, normalize: true });
+      if (text.ok && this.#hash({ ...content, text: text.value }) === content.normalizedFingerprint) return version;
+    }
+    return undefined;
+  }
+
   /** What would be stored for `input`. */
   async candidate(state: SchemaState, input: SchemaInput, normalize: boolean): Promise<Candidate> {
     const { missing, ...source } = sourceOf(state, input);
@@ -84,13 +106,9 @@ export class SchemaParser {
         ? result.value
         : [`cannot be judged, because the stored version does not parse: ${result.reason}`];
     };
-    const deadline = this.ports.clock.now() + CHECK_MS_MAX;
+    const checkTime = this.#timeLimit(versions);
     for (const { version, id } of level === 'NONE' ? [] : versions) {
-      if (this.ports.clock.now() > deadline)
-        throw failure(
-          'unavailable',
-          `comparing ${versions.length} versions took more than ${CHECK_MS_MAX} ms; retry, or delete old ones`,
-        );
+      checkTime();
       const stored = schemaOf(state, subject, id);
       if (stored.type !== next.type)
         return [`version ${version} is ${stored.type}, and the new schema is ${next.type}`];
@@ -104,6 +122,18 @@ export class SchemaParser {
       if (reasons.length > 0) return reasons;
     }
     return [];
+  }
+
+  /** Returns a function that throws once the comparisons with `versions` have taken too long. */
+  #timeLimit(versions: readonly SubjectVersion[]): () => void {
+    const deadline = this.ports.clock.now() + CHECK_MS_MAX;
+    return () => {
+      if (this.ports.clock.now() > deadline)
+        throw failure(
+          'unavailable',
+          `comparing ${versions.length} versions took more than ${CHECK_MS_MAX} ms; retry, or delete old ones`,
+        );
+    };
   }
 
   async #run<Job extends SchemaJob>(job: Job): Promise<SchemaJobResults[Job['kind']]> {
@@ -135,7 +165,11 @@ export function missingReference({ name, subject, version }: SchemaReference): s
 }
 
 /** With direct and indirect references, each after those that it needs. The first reference with a name counts, as in clients. */
-function sourceOf(state: SchemaState, root: SchemaInput): SchemaSource & { readonly missing: string | null } {
+function sourceOf(
+  state: SchemaState,
+  root: SchemaInput,
+  onSubject?: (subject: string) => void,
+): SchemaSource & { readonly missing: string | null } {
   let missing: string | null = null;
   const resolved: { readonly name: string; readonly schema: string }[] = [];
   const seen = new Set<string>();
@@ -149,6 +183,7 @@ function sourceOf(state: SchemaState, root: SchemaInput): SchemaSource & { reado
           `Invalid schema: it has more than ${REFERENCES_MAX} direct and indirect references`,
         );
       const { context = '' } = from;
+      onSubject?.(qualified(context, reference.subject));
       const found = findReferenced(state, context, reference);
       if (found === undefined) {
         missing ??= from === root ? missingReference(reference) : `the indirect reference '${name}' does not exist`;

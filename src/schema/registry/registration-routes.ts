@@ -16,7 +16,7 @@ import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas
 import { present } from '../../../raft/index.ts';
 import type { VersionEntity } from '../client/index.ts';
 import { authorize } from './access.ts';
-import { inheritedMetadata, withContract } from './contracts.ts';
+import { inheritedMetadata, withContract, withLatestSchema } from './contracts.ts';
 import { versionEntity } from './entities.ts';
 import { failure } from './errors.ts';
 import { readFlag, readOptionalNumber, readPlacement, readSchemaInput, readVersion } from './input.ts';
@@ -70,6 +70,22 @@ function findSame(
   );
 }
 
+/** Serializers send the Avro schema of a generated class with the types of its references written out. */
+async function findResolved(
+  { parser, subject }: RegistryCall,
+  state: SchemaState,
+  { content }: Candidate,
+  withDeleted: boolean,
+): Promise<SubjectVersion | undefined> {
+  if (content.type !== 'AVRO' || content.references.length > 0) return undefined;
+  const versions = versionsOf(state, subject, withDeleted).filter(({ id }) => {
+    const stored = schemaOf(state, subject, id);
+    if (stored.type !== 'AVRO' || stored.references.length === 0 || stored.ruleSet !== content.ruleSet) return false;
+    return stored.metadata === content.metadata || inheritedMetadata(stored) === content.metadata;
+  });
+  return parser.findResolved(state, subject, content, versions);
+}
+
 interface Match {
   readonly candidate: Candidate;
   readonly same: SubjectVersion | undefined;
@@ -77,7 +93,7 @@ interface Match {
 
 /** Looks for the schema as it is written, and then with the rules and metadata that it inherits. */
 async function match(call: RegistryCall, state: SchemaState, written: Candidate, withDeleted: boolean): Promise<Match> {
-  const exact = findSame(call, state, written, withDeleted);
+  const exact = findSame(call, state, written, withDeleted) ?? (await findResolved(call, state, written, withDeleted));
   const body = withContract(state, call.subject, call.body);
   if (body === null) return { candidate: written, same: exact };
   const candidate = await candidateOf({ ...call, body }, state, true);
@@ -87,8 +103,12 @@ async function match(call: RegistryCall, state: SchemaState, written: Candidate,
     if (stored.text !== text || stored.ruleSet !== ruleSet) return false;
     return JSON.stringify(stored.references) === JSON.stringify(references) && inheritedMetadata(stored) === metadata;
   };
-  const same = exact ?? findSame(call, state, candidate, withDeleted);
-  return { candidate, same: same ?? versionsOf(state, call.subject, withDeleted).findLast(differsOnlyInNumber) };
+  const same =
+    exact ??
+    findSame(call, state, candidate, withDeleted) ??
+    versionsOf(state, call.subject, withDeleted).findLast(differsOnlyInNumber) ??
+    (await findResolved(call, state, candidate, withDeleted));
+  return { candidate, same };
 }
 
 /** An imported schema stays as it was stored, even if it parses by now. */
@@ -111,11 +131,12 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
   for (let state = await call.state(); ; state = store.local) {
     const { mode, compatibility } = effectiveSettings(state, subject);
     const isImport = placement.id !== null || mode === 'IMPORT';
-    const written = await candidateOf(call, state, isImport);
+    const filled = isImport ? call : { ...call, body: withLatestSchema(state, subject, call.body) };
+    const written = await candidateOf(filled, state, isImport);
     const { candidate, same } =
       placement.id !== null || placement.deleted
         ? asImported(state, written, placement.id)
-        : await match(call, state, written, false);
+        : await match(filled, state, written, false);
     if (same !== undefined && (placement.version ?? same.version) === same.version)
       return versionEntity(call, state, { subject, ...same });
     if (!isImport || !(candidate.isParsed || readFlag(call.query, 'verbatim'))) refuseFlaw(candidate);
@@ -131,7 +152,17 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
     }
     const schema = { ...candidate.content, ...(guid !== null && { guid }) };
     const basis = verdictBasis(state, subject, schema.references);
-    const { refusal, versions } = await store.submit({ kind: 'register', subject, schema, basis, ...placement });
+    // The latest schema is copied, so the request must fail if another version comes first.
+    const isCopy = filled.body !== call.body;
+    const version = placement.version ?? (isCopy ? (versionsOf(state, subject, true).at(-1)?.version ?? 0) + 1 : null);
+    const { refusal, versions } = await store.submit({
+      kind: 'register',
+      subject,
+      schema,
+      basis,
+      ...placement,
+      version,
+    });
     if (refusal === null) {
       call.audit();
       const use = { subject, ...present(versions[0], 'the registered version') };
@@ -140,7 +171,8 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
       const stored = store.local.byId.get(key) ?? { ...schema, id: use.id };
       return versionEntity(call, { ...state, byId: state.byId.with(key, stored) }, use);
     }
-    if (refusal.reason !== 'stale' || parser.ports.clock.now() > deadline)
+    const isOvertaken = isCopy && store.local.subjects.get(subject) !== state.subjects.get(subject);
+    if ((refusal.reason !== 'stale' && !isOvertaken) || parser.ports.clock.now() > deadline)
       throw failure(refusal.reason, refusal.message);
   }
 }
@@ -160,7 +192,7 @@ async function testCompatibility(call: RegistryCall, version: number | 'latest' 
   const { subject, parser } = call;
   const state = await call.state();
   const candidate = await candidateOf(call, state, false);
-  if (findSame(call, state, candidate, false) === undefined) refuseFlaw(candidate);
+  if (candidate.flaw !== null && (await match(call, state, candidate, false)).same === undefined) refuseFlaw(candidate);
   const chosen = (wanted: number | 'latest'): readonly SubjectVersion[] =>
     wanted === 'latest' ? versionsOf(state, subject, false).slice(-1) : [requireVersion(state, subject, wanted, false)];
   const { metadata } = readSchemaInput(withContract(state, subject, call.body) ?? call.body);

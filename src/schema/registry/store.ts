@@ -13,8 +13,6 @@ const ATTEMPTS_MAX = 2;
 export interface StoreNode {
   image(): MetadataImage;
   commands(): CommandPort;
-  /** Whether the image holds the registration of this process. */
-  isRegistered(image: MetadataImage): boolean;
   untilApplied(applied: (image: MetadataImage) => boolean, timeoutMs: number): Promise<boolean>;
 }
 

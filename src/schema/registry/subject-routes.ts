@@ -39,7 +39,9 @@ export const contextName = (scope: string): string => contextOf(scope).slice(1, 
 async function listContexts({ store, access, query }: RegistryCall): Promise<readonly string[]> {
   const { subjects, settings } = await store.current();
   const visible = [...subjects.keys(), ...settings.keys()].filter((subject) => mayDescribe(access, subject));
-  return pageOf([...new Set(['.', ...visible.map(contextName)])].toSorted(), query);
+  const prefix = query.get('contextPrefix') ?? '';
+  const names = [...new Set(['.', ...visible.map(contextName)])].filter((name) => name.startsWith(prefix));
+  return pageOf(names.toSorted(), query);
 }
 
 async function listSubjects(call: RegistryCall): Promise<readonly string[]> {

@@ -209,3 +209,19 @@ describe('Protobuf records', () => {
     expect(reasonOf(many.encode(`{"f0":[${'{},'.repeat(50_000)}{}]}`))).toContain('too many steps');
   });
 });
+
+it.each([
+  ['go', 'api_level = API_OPAQUE'],
+  ['java', 'utf8_validation = VERIFY'],
+  ['cpp', 'string_type = VIEW'],
+])('knows the features of %s without a reference, as text and as a descriptor', (language, feature) => {
+  const schema = parsed(
+    'PROTOBUF',
+    `edition = "2023"; import "google/protobuf/${language}_features.proto";
+    option features.(pb.${language}).${feature}; message M { string s = 1; }`,
+  );
+  const fromDescriptor = parsed('PROTOBUF', schema.serialized());
+  expect(fromDescriptor.canonical).toContain(feature.split(' ').at(-1));
+  expect(fromDescriptor.normalized()).toBe(schema.normalized());
+  expect(valueOf(schema.decode(bytesOf(fromDescriptor.encode('{"s":"x"}'))))).toBe('{"s":"x"}');
+});

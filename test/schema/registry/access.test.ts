@@ -62,6 +62,13 @@ it('lets a consumer read the schemas of its topic, and change nothing', async ()
   expect(cluster.image().schemas).toBe(before);
 });
 
+it('writes out only references that the caller may describe', async () => {
+  const { id } = await admin.register('outer-value', referring('Outer', 'Secret', 'secret-value'));
+  await cluster.setAcls([acl('read', 'topic', 'outer')]);
+  await alice.ok(`GET /schemas/ids/${id}`);
+  expect(await alice.code(`GET /schemas/ids/${id}?format=resolved`)).toBe(40_301);
+});
+
 it('gives a RabbitMQ permission nothing', async () => {
   await cluster.setAcls([acl('all', 'topic', 'vhost:/:', { pattern: 'prefixed' })]);
   for (const line of linesOf().filter((each) => each.includes('secret-value')))

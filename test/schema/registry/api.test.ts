@@ -5,8 +5,8 @@ import { emptySchemas, applySchemaChange, mergeSchemas } from '../../../src/clus
 import { REGISTRY_ROUTES } from '../../../src/schema/registry/index.ts';
 import { record, referring, startRegistry } from './rig.ts';
 
-let cluster, send, ok, code, register;
-beforeAll(async () => void ({ cluster, send, ok, code, register } = await startRegistry()));
+let cluster, begin, send, ok, code, register;
+beforeAll(async () => void ({ cluster, begin, send, ok, code, register } = await startRegistry()));
 
 describe('registering', () => {
   it('gives a schema one id under all subjects, whatever its layout', async () => {
@@ -54,6 +54,69 @@ describe('registering', () => {
     const [one, two] = [await register('meta', tagged('1')), await register('meta', tagged('2'))];
     expect([two.version, two.metadata]).toEqual([2, { properties: { major: '2' } }]);
     expect(await ok('GET /subjects/meta/metadata?key=major&value=1')).toEqual(one);
+  });
+
+  it('finds an Avro schema whose references are written out, and returns that form', async () => {
+    const type = (name, namespace, ...types) => ({
+      type: 'record',
+      name,
+      namespace,
+      fields: types.map((each, at) => ({ name: `f${at}`, type: each })),
+    });
+    const body = (schema, ...subjects) => ({
+      schema: JSON.stringify(schema),
+      references: subjects.map((subject) => ({ name: subject, subject, version: 1 })),
+    });
+    const unit = { type: 'enum', name: 'Unit', namespace: 'si', symbols: ['G'] };
+    await register('weight', body(type('Weight', 'shop', unit, ['null', 'Weight'])));
+    await register('item', body(type('Item', 'shop', 'Weight'), 'weight'));
+    const stored = await register('cart', body(type('Cart', 'shop', 'si.Unit', 'Item', 'Weight'), 'item'));
+    const weight = type('Weight', undefined, 'si.Unit', ['null', 'Weight']);
+    const inlined = body(type('Cart', 'shop', unit, type('Item', undefined, weight), 'Weight'));
+    expect(await ok(`GET /schemas/ids/${stored.id}?format=resolved`)).toMatchObject({
+      schemaType: 'AVRO',
+      schema: inlined.schema,
+    });
+    expect([await ok('POST /subjects/cart', inlined), await register('cart', inlined)]).toEqual([stored, stored]);
+    expect(await code('POST /subjects/cart', { schema: inlined.schema.replace('"G"', '"KG"') })).toBe(40_403);
+    expect(await code('POST /subjects/cart', { ...inlined, metadata: { properties: { a: 'b' } } })).toBe(40_403);
+
+    await register('cart', { ruleSet: { domainRules: [{ name: 'check' }] } });
+    await ok('DELETE /subjects/cart/versions/1');
+    expect(await register('cart', inlined)).toMatchObject({ version: 2 });
+    expect(await ok('POST /subjects/cart?deleted=true', inlined)).toMatchObject({ version: 1 });
+  });
+
+  it('applies metadata or rules without a schema to the latest version', async () => {
+    const [metadata, ruleSet] = [{ properties: { owner: 'billing' } }, { domainRules: [{ name: 'check' }] }];
+    const { schema } = await register('contract', { schemaType: 'JSON', schema: '{"type":"string"}' });
+    expect(await register('contract', { metadata })).toMatchObject({
+      version: 2,
+      schemaType: 'JSON',
+      schema,
+      metadata,
+    });
+    const third = await register('contract', { ruleSet, schema: null });
+    expect(third).toMatchObject({ version: 3, schema, metadata, ruleSet });
+    expect(await register('contract', { metadata })).toEqual(third);
+    expect(await code('POST /subjects/contract/versions', {})).toBe(42_201);
+  });
+
+  it('does not undo a concurrent version by applying metadata to its predecessor', async () => {
+    await ok('PUT /config/raced', { compatibility: 'NONE' });
+    await register('raced', record('Before'));
+    const bodies = [record('After'), { metadata: { properties: { owner: 'billing' } } }];
+    const responses = await cluster.wait(
+      Promise.all(bodies.map((body) => begin('POST /subjects/raced/versions', body))),
+    );
+    expect(responses.map(({ status }) => status)).toEqual([200, 200]);
+    expect(await ok('GET /subjects/raced/versions/latest')).toMatchObject({ ...record('After'), version: 3 });
+  });
+
+  it('lists the contexts with a prefix', async () => {
+    const fresh = await startRegistry();
+    for (const context of ['eu', 'us']) await fresh.register(`:.${context}:s`, record('R'));
+    expect(await fresh.ok('GET /contexts?contextPrefix=.e')).toEqual(['.eu']);
   });
 
   // The subject has the versions (a) and (a?, b?).
@@ -151,7 +214,7 @@ describe('modes', () => {
     ]);
     await ok('PUT /mode/old', { mode: 'IMPORT' });
     for (let round = 0; round < 2; round += 1)
-      expect(await register('old', given)).toEqual({ ...given, subject: 'old' });
+      expect(await register('old', given)).toEqual({ ...given, schemaType: 'AVRO', subject: 'old' });
     const other = record('Old', 'y');
     for (const clash of [
       other,
@@ -186,6 +249,10 @@ describe('bad input', () => {
     ['PUT /mode', {}, 42_204],
     ['PUT /subjects', {}, 405],
     ['GET /exporters', undefined, 404],
+    ['GET /v1/metadata/id', undefined, 404],
+    ['DELETE /contexts/.team', undefined, 405],
+    ['GET /subjects/other/versions/1?format=ignore_extensions', undefined, 422],
+    ['POST /subjects/empty/versions', { metadata: { properties: { a: 'b' } } }, 42_201],
   ])('%s (%#)', async (line, body, expected) => expect(await code(line, body)).toBe(expected));
 
   it('is no internal error in any field', async () => {

@@ -1,4 +1,4 @@
-/** The schema registry on several simulated nodes: concurrent writers, failovers, snapshots, feature levels and its size limit. */
+/** The schema registry on several simulated nodes: concurrent writers, failovers, snapshots and its size limit. */
 import { expect, it } from 'vitest';
 import { decideSchemas } from '../../../src/cluster/controller/topics/decide-schemas.ts';
 import {
@@ -63,15 +63,6 @@ it('keeps every acknowledged id through power losses and snapshots', async () =>
     const stored = new Map((await ok('GET /schemas', undefined, { node })).map(({ subject, id }) => [subject, id]));
     expect([...acknowledged].filter(([name, id]) => stored.get(name) !== id)).toEqual([]);
   }
-});
-
-it('is empty and read-only below feature level 3', async () => {
-  const { send, ok } = await startRegistry(1, 'feature.level.initial=2');
-  expect(await ok('GET /subjects')).toEqual([]);
-  expect((await send('POST /subjects/s/versions', record('R'))).body).toEqual({
-    error_code: 42_205,
-    message: expect.stringContaining('feature level 3'),
-  });
 });
 
 it('refuses what would exceed its size', () => {

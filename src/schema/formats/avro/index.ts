@@ -19,7 +19,7 @@ export class AvroSchema implements FormatSchema {
     const reader = new AvroReader();
     for (const text of new Set(references.map((reference) => reference.schema))) reader.read(text);
     this.#root = reader.read(schema);
-    this.canonical = stringifyJson(this.#root.spell(false));
+    this.canonical = stringifyJson(this.#root.spell({ sorted: false }));
     this.flaw = reader.flaws[0] ?? null;
   }
 
@@ -28,7 +28,11 @@ export class AvroSchema implements FormatSchema {
   }
 
   normalized(): string {
-    return stringifyJson(this.#root.spell(true));
+    return stringifyJson(this.#root.spell({ sorted: true }));
+  }
+
+  resolved(normalize: boolean): string {
+    return stringifyJson(this.#root.spell({ sorted: normalize, defined: new Set() }));
   }
 
   incompatibilities(writer: this): Iterable<string> {

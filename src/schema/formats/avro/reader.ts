@@ -10,10 +10,22 @@ import { AvroEncoder } from './encoder.ts';
 import { namespaceOf, PRIMITIVES, qualified, shortName } from './types.ts';
 import type { AvroNamed, AvroRecord, AvroType } from './types.ts';
 
+interface Spelling {
+  /** Whether custom properties and aliases are sorted. */
+  readonly sorted: boolean;
+  /** If set, a type of another schema is defined at its first use. It collects the names that are defined so far. */
+  readonly defined?: Set<string>;
+}
+
 export interface ReadType {
   readonly type: AvroType;
-  /** @param sorted whether custom properties and aliases are sorted */
-  spell(sorted: boolean): unknown;
+  spell(spelling: Spelling): unknown;
+}
+
+interface Definition {
+  readonly type: AvroNamed;
+  /** @param outer the enclosing namespace */
+  spellIn(outer: string, spelling: Spelling): unknown;
 }
 
 const TOLERATED_IN_NAMES = /[^\w.]|(?<!\w)\d/gu;
@@ -48,7 +60,7 @@ function symbolForAvsc(symbol: unknown): unknown {
 export class AvroReader {
   /** Of the schema that was read last. */
   flaws: string[] = [];
-  readonly #named = new Map<string, AvroNamed>();
+  readonly #named = new Map<string, Definition>();
   readonly #encoder = new AvroEncoder();
   readonly #checked = Object.create(null) as Record<string, avsc.Type>;
   readonly #budget = elementBudget();
@@ -67,7 +79,8 @@ export class AvroReader {
           : undefined,
     });
     const root = this.#type(json, '');
-    for (const type of [...this.#named.values()].slice(known)) if (type.kind === 'record') this.#checkDefaults(type);
+    for (const { type } of [...this.#named.values()].slice(known))
+      if (type.kind === 'record') this.#checkDefaults(type);
     return root;
   }
 
@@ -131,7 +144,7 @@ export class AvroReader {
       const branches = json.map((branch) => this.#type(branch, namespace));
       return {
         type: { kind: 'union', branches: branches.map(({ type }) => type) },
-        spell: (sorted) => branches.map((branch) => branch.spell(sorted)),
+        spell: (spelling) => branches.map((branch) => branch.spell(spelling)),
       };
     }
     const object = isObject(json) ? json : { type: json };
@@ -141,7 +154,7 @@ export class AvroReader {
       const isPlain = Object.keys(object).length === 1;
       return {
         type: primitive,
-        spell: (sorted) => (isPlain ? kind : { type: kind, ...properties(object, ['type'], sorted) }),
+        spell: ({ sorted }) => (isPlain ? kind : { type: kind, ...properties(object, ['type'], sorted) }),
       };
     }
     if (isObject(json) && (kind === 'array' || kind === 'map')) {
@@ -149,13 +162,24 @@ export class AvroReader {
       const element = this.#type(object[key], namespace);
       return {
         type: { kind, element: element.type },
-        spell: (sorted) => ({ type: kind, [key]: element.spell(sorted), ...properties(object, ['type', key], sorted) }),
+        spell: (spelling) => ({
+          type: kind,
+          [key]: element.spell(spelling),
+          ...properties(object, ['type', key], spelling.sorted),
+        }),
       };
     }
     if (isObject(json) && ['record', 'error', 'enum', 'fixed'].includes(kind)) return this.#define(json, namespace);
-    const type = this.#named.get(qualified(kind, namespace)) ?? this.#named.get(kind);
-    if (type === undefined) throw new Error(`undefined type name: ${kind}`);
-    return { type, spell: () => relativeName(type.name, namespace) };
+    const definition = this.#named.get(qualified(kind, namespace)) ?? this.#named.get(kind);
+    if (definition === undefined) throw new Error(`undefined type name: ${kind}`);
+    const { type } = definition;
+    return {
+      type,
+      spell: (spelling) =>
+        spelling.defined?.has(type.name) === false
+          ? definition.spellIn(namespace, spelling)
+          : relativeName(type.name, namespace),
+    };
   }
 
   #define(json: JsonObject, outer: string): ReadType {
@@ -170,19 +194,20 @@ export class AvroReader {
         : kind === 'fixed'
           ? { ...common, kind, size: size as number }
           : { ...common, kind: 'record', fields: [] };
-    this.#named.set(name, type);
-    const fields =
-      type.kind === 'record' ? (json['fields'] as JsonObject[]).map((field) => this.#field(type, field)) : null;
     const aliases = common.aliases.map((alias) =>
       alias.includes('.') || namespace === '' ? relativeName(alias, namespace) : `.${alias}`,
     );
-    const spell = (sorted: boolean): unknown => {
+    const spellIn = (enclosing: string, spelling: Spelling): unknown => {
+      const { sorted, defined } = spelling;
+      // An earlier reference to an inner type may have defined it before the type that contains it.
+      if (defined?.has(name) === true) return relativeName(name, enclosing);
+      defined?.add(name);
       const body =
-        fields?.map((field) => field(sorted)) ?? (kind === 'enum' ? { symbols, default: json['default'] } : { size });
+        fields?.map((field) => field(spelling)) ?? (kind === 'enum' ? { symbols, default: json['default'] } : { size });
       const own = {
         type: kind,
         name: shortName(name),
-        namespace: namespace === outer ? undefined : namespace,
+        namespace: namespace === enclosing ? undefined : namespace,
         doc,
         ...(Array.isArray(body) ? { fields: body } : body),
       };
@@ -192,7 +217,10 @@ export class AvroReader {
         aliases: spellAliases(aliases, sorted),
       };
     };
-    return { type, spell };
+    this.#named.set(name, { type, spellIn });
+    const fields =
+      type.kind === 'record' ? (json['fields'] as JsonObject[]).map((field) => this.#field(type, field)) : null;
+    return { type, spell: (spelling) => spellIn(outer, spelling) };
   }
 
   /** Adds the field to its record, and returns how to spell it. */
@@ -201,10 +229,11 @@ export class AvroReader {
     const { name, doc, order } = json;
     const aliases = aliasesOf(json);
     record.fields.push({ name: name as string, aliases, type, default: json['default'] });
-    return (sorted) => {
+    return (spelling) => {
+      const { sorted } = spelling;
       const own = {
         name,
-        type: spell(sorted),
+        type: spell(spelling),
         doc,
         default: json['default'],
         order: order === 'ascending' ? undefined : order,

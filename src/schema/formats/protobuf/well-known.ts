@@ -92,8 +92,38 @@ const DEFINITIONS: Readonly<Record<string, string>> = {
   'confluent/types/decimal': 'import public "confluent/type/decimal.proto";',
 };
 
+/** The options of editions that concern one language's generated code. */
+const features = (language: string, number: number, fields: string, enums: string): readonly [string, string] => [
+  google(`${language.toLowerCase()}_features`),
+  `syntax = "proto2"; package pb; import "${DESCRIPTOR_PATH}";
+    extend google.protobuf.FeatureSet { optional ${language}Features ${language.toLowerCase()} = ${number}; }
+    ${message(`${language}Features`, fields.replaceAll(/^|(?<=, )/g, 'optional '), enums)}`,
+];
+
+const FEATURE_FILES: ReadonlyMap<string, string> = new Map([
+  features(
+    'Cpp',
+    1000,
+    'bool legacy_closed_enum, StringType string_type, bool enum_name_uses_string_view',
+    enumeration('StringType', 'STRING_TYPE_UNKNOWN VIEW CORD STRING'),
+  ),
+  features(
+    'Java',
+    1001,
+    'bool legacy_closed_enum, Utf8Validation utf8_validation, bool large_enum',
+    enumeration('Utf8Validation', 'UTF8_VALIDATION_UNKNOWN DEFAULT VERIFY'),
+  ),
+  features(
+    'Go',
+    1002,
+    'bool legacy_unmarshal_json_enum, APILevel api_level, StripEnumPrefix strip_enum_prefix',
+    `${enumeration('APILevel', 'API_LEVEL_UNSPECIFIED API_OPEN API_HYBRID API_OPAQUE')}
+    ${enumeration('StripEnumPrefix', 'UNSPECIFIED KEEP GENERATE_BOTH STRIP'.replaceAll(/\w+/g, 'STRIP_ENUM_PREFIX_$&'))}`,
+  ),
+]);
+
 export function wellKnownText(path: string): string | null {
   const name = path.slice(0, -'.proto'.length);
-  if (!path.endsWith('.proto') || !Object.hasOwn(DEFINITIONS, name)) return null;
+  if (!path.endsWith('.proto') || !Object.hasOwn(DEFINITIONS, name)) return FEATURE_FILES.get(path) ?? null;
   return `syntax = "proto3"; package ${name.split('/').slice(0, -1).join('.')}; ${DEFINITIONS[name]}`;
 }
