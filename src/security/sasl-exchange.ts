@@ -1,5 +1,6 @@
 /** The server side of the SASL mechanisms: PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628). */
 import { Buffer, isUtf8 } from 'node:buffer';
+import { LOGIN_BYTES_MAX } from '../platform/ports/index.ts';
 import type { ScramMechanism } from '../cluster/metadata/index.ts';
 import type { AuthFailure, Login } from './principal.ts';
 import { SCRAM_HASH } from './scram-keys.ts';
@@ -13,7 +14,6 @@ export type SaslStep =
   | { readonly kind: 'authenticated'; readonly reply?: string; readonly login: Login }
   | AuthFailure;
 
-const MESSAGE_BYTES_MAX = 64 << 10;
 const NONCE_BYTES = 24;
 const OTHER_IDENTITY = 'the authorization id differs from the user name';
 
@@ -25,7 +25,7 @@ export function saslExchange(security: Security, mechanism: SaslMechanism): Sasl
 
 function onText(step: (text: string) => SaslStep | Promise<SaslStep>): SaslExchange {
   return async (message) => {
-    if (message.length > MESSAGE_BYTES_MAX) return failed(`the SASL message exceeds ${MESSAGE_BYTES_MAX} bytes`);
+    if (message.length > LOGIN_BYTES_MAX) return failed(`the SASL message exceeds ${LOGIN_BYTES_MAX} bytes`);
     return isUtf8(message) ? step(Buffer.from(message).toString()) : failed('the SASL message is not UTF-8');
   };
 }

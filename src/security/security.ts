@@ -1,6 +1,7 @@
 /** The security services of one node: authentication, the authorizer, quotas and the audit log. They know no protocol. */
 import { isPlainTopic, SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import type { MetadataImage, SecurityImage } from '../cluster/metadata/index.ts';
+import { TOKEN_BYTES_MAX } from '../platform/ports/index.ts';
 import type { CertificateSubject, Clock, CryptoPort, TokenRules, TokenVerifier } from '../platform/ports/index.ts';
 import { AuditLog } from './audit-log.ts';
 import { Authorizer } from './authorizer.ts';
@@ -133,6 +134,8 @@ export class Security {
     const { tokens } = this.settings;
     if (tokens === null || this.#verifyToken === null)
       return { kind: 'failed', reason: 'sasl.oauthbearer.jwks.endpoint.url is not set' };
+    if (token.length > TOKEN_BYTES_MAX)
+      return { kind: 'failed', reason: `the token has ${token.length} bytes, and the limit is ${TOKEN_BYTES_MAX}` };
     const result = await this.#verifyToken(token);
     if (result.kind !== 'valid') return result;
     const name = result.claims[tokens.subjectClaim];

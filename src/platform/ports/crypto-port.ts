@@ -10,6 +10,11 @@ export interface TokenRules {
   readonly clockSkewSeconds: number;
 }
 
+/** What every port accepts as the message that carries a login. */
+export const LOGIN_BYTES_MAX = 64 << 10;
+/** Leaves room for the rest of that message, so that a token works on all ports or on none. */
+export const TOKEN_BYTES_MAX = LOGIN_BYTES_MAX - (4 << 10);
+
 /** `unavailable`: the keys could not be loaded. A reason never quotes the token. */
 export type TokenResult =
   | { readonly kind: 'valid'; readonly claims: Readonly<Record<string, unknown>> }

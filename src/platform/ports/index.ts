@@ -6,7 +6,7 @@ export type { Random } from '../../../raft/index.ts';
 export type { Clock, Disk, KeyValueOpener, Timer } from '../../../storage/index.ts';
 export type { JobOutcome, JobWorker } from './worker-port.ts';
 export type { CronCompiler, CronPort, Timetable } from './cron.ts';
-export { HASH_BYTES } from './crypto-port.ts';
+export { HASH_BYTES, LOGIN_BYTES_MAX, TOKEN_BYTES_MAX } from './crypto-port.ts';
 export type { CryptoPort, HashName, TokenResult, TokenRules, TokenVerifier } from './crypto-port.ts';
 export type { Endpoint } from './endpoint.ts';
 export type { HeartbeatPlan, HeartbeatThread, StartHeartbeatThread } from './heartbeat-thread.ts';

@@ -7,6 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Server } from 'node:http';
+import { LOGIN_BYTES_MAX } from '../ports/index.ts';
 import type { BodyProgress, CertificateSubject, HttpAnswerer, HttpRequest, Listener } from '../ports/index.ts';
 import { listenTcp } from './node-network.ts';
 import { acceptorOf } from './socket-security.ts';
@@ -47,7 +48,7 @@ async function makeServer(
     requestTimeout: 0,
     headersTimeout: requestMs,
     connectionsCheckingInterval: Math.ceil(requestMs / 4),
-    maxHeaderSize: 8192,
+    maxHeaderSize: LOGIN_BYTES_MAX,
   };
   const server = createServer(options, (request, response) => {
     const finished = connections.beginRequest(request.socket);

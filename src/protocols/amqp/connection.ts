@@ -7,6 +7,7 @@
  * ```
  */
 import { millis } from '../../../raft/index.ts';
+import { LOGIN_BYTES_MAX } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { Owner } from '../../queue/routing/index.ts';
 import { CLOSED_BY_BROKER, CLOSED_BY_CLIENT } from '../../queue/service/index.ts';
@@ -37,7 +38,7 @@ import { Output } from './output.ts';
 const CHANNEL_MAX = 2047;
 const FRAME_BYTES_MAX = 131_072;
 const FRAME_BYTES_MIN = 4096;
-const HANDSHAKE_LIMITS = { channelMax: 0, frameBytesMax: 8192, bodyBytesMax: 0 };
+const HANDSHAKE_LIMITS = { channelMax: 0, frameBytesMax: LOGIN_BYTES_MAX, bodyBytesMax: 0 };
 const CLOSE_TIMEOUT_MS = 3000;
 /** Of the commands that wait in busy channels. */
 const BACKLOG_BYTES_MAX = 4 << 20;
