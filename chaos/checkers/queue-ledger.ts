@@ -24,7 +24,7 @@ export interface LedgerPolicy {
   readonly lengthMax: number | null;
   /** The topics that its dead-letter exchange routes every message to. */
   readonly fansOutTo?: readonly string[];
-  /** The cluster began at feature level 6, and the queue's consumers isolate suspects. */
+  /** The queue's consumers isolate suspects. */
   readonly isolatesSuspects?: boolean;
 }
 
@@ -291,7 +291,6 @@ export class QueueLedger {
     const isBeside = uncounted === 'closed' || uncounted === 'accompanied';
     if (isBeside && (cause === 'released' || (uncounted === 'accompanied') !== this.#isSuspect(message, attempts)))
       violated('Q6', `a failure of ${name} (${cause}) was not counted (${uncounted})`);
-    // Below feature level 6, a suspect that is interrupted in company is stored as interrupted again.
     const isInterruptedAgain =
       uncounted === 'interrupted' && interruptions > 0 && this.#policy.isolatesSuspects === true;
     if (isAtLimit && (uncounted === undefined || isInterruptedAgain))

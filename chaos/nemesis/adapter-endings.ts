@@ -1,6 +1,5 @@
 /** The faults that some adapter seeds add after the storms, when the cluster has recovered and the clients are still busy. */
 import type { Random } from '../../raft/index.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
 import type { AdapterWorkload } from '../adapters/index.ts';
 import { BOUNDS, votesRegained } from '../checkers/index.ts';
@@ -42,8 +41,7 @@ export async function endAdapters(
   }
   await clients.finish();
   stage.heal();
-  // Below this level, a queue cannot close its active segment on every replica.
-  if (fillsDisk && (stage.cluster.image()?.featureLevel ?? 0) >= FeatureLevel.V4) {
+  if (fillsDisk) {
     stage.cluster.startDead();
     await whole(stage);
     await fillDisksWithDeadLetters(stage, random.fork('tight disks'));

@@ -19,7 +19,6 @@ import {
 } from '../checkers/index.ts';
 import type { LedgerMessage, LedgerPolicy, ShareLedger } from '../checkers/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import type { Worker } from './bare-stage.ts';
 import { MAIL, makeFanOut } from './fan-out.ts';
 import { HALF_TOPIC, HalfSender } from './half-sender.ts';
@@ -69,8 +68,7 @@ function configsOf(shape: QueueShape): Readonly<Record<string, string>> {
 export async function makeQueueTopics(stage: Stage, shape: QueueShape, make: MakeTopic): Promise<void> {
   const { invariants, history, admin } = stage;
   const { queues } = invariants;
-  const levels = stage.cluster.nodes().map(({ node }) => node.options.config.initialFeatureLevel ?? Infinity);
-  queues.follow(JOBS, { ...shape, isolatesSuspects: levels.length > 0 && Math.min(...levels) >= FeatureLevel.V6 });
+  queues.follow(JOBS, { ...shape, isolatesSuspects: true });
   queues.follow(DEAD_LETTERS, KEEPS_ALL);
   queues.follow(TIMERS, KEEPS_ALL);
   queues.follow(HALF_TOPIC, { ...KEEPS_ALL, deliveryLimit: 15 });

@@ -11,7 +11,6 @@ import { API_TABLE } from '../kafka-wire/index.ts';
 import { kafkaMethod } from '../replication/legacy-rpc/index.ts';
 import type { RpcClient } from '../replication/rpc/index.ts';
 import type { Hosting } from '../partition/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { GroupCoordinator } from './groups/index.ts';
 
 const LIST_OFFSETS = kafkaMethod(API_TABLE.listOffsets.schema, 1, 1000);
@@ -109,9 +108,7 @@ export class ConsumerLag {
         }
       }
     }
-    // Release 0.1 does not serve ListOffsets to peers.
-    if (this.#groups.options.image().featureLevel >= FeatureLevel.V2)
-      await Promise.all([...remote].map(([leader, wanted]) => this.#listOffsets(leader, wanted, ends)));
+    await Promise.all([...remote].map(([leader, wanted]) => this.#listOffsets(leader, wanted, ends)));
     return ends;
   }
 

@@ -12,7 +12,6 @@ const isQuery = hasFields({
   leaderTerm: isCount,
 });
 
-/** Feature level 8. */
 const TERM_STARTS = defineMethod<readonly TermStartQuery[], readonly (number | null)[]>('partition.term-starts', {
   timeoutMs: 3000,
   isRequest: (request) => Array.isArray(request) && request.every(isQuery),

@@ -45,10 +45,7 @@ export const HEADERS = {
   originGroup: 'flotilla-origin-group',
   deadLetterReason: 'flotilla-dead-letter-reason',
   deadLetterAttempts: 'flotilla-dead-letter-attempts',
-  /**
-   * The last error on one line, and those of the last attempts as a JSON list. They lack the prefix because older clients throw
-   * for an unknown header that has it, and so could not republish a dead letter.
-   */
+  /** The last error on one line, and those of the last attempts as a JSON list. */
   deadLetterError: 'x-flotilla-error',
   deadLetterErrors: 'x-flotilla-errors',
   /** On a redriven message: every other group skips it. */

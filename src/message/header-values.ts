@@ -7,15 +7,10 @@ export interface ValueFormat<T> {
   /** Completes "expected …". */
   readonly expected: string;
   readonly parse: (text: string) => T | null;
-  /** The same value in a form that nodes of every release can read. */
-  readonly portable?: (text: string) => string;
 }
 
 /** Early 1973. A smaller timestamp is almost certainly in seconds. */
 const TIMESTAMP_MIN = 1e11;
-
-/** Nodes below feature level 3 read neither a fraction without a unit nor more than nine decimals. */
-const FINE_FRACTION = /^\d+\.\d+$|\.\d{10}/;
 
 function wholeNumber(text: string): number | null {
   return /^\d{1,15}$/.test(text) ? Number(text) : null;
@@ -33,7 +28,6 @@ function duration(min: number): ValueFormat<number> {
   return {
     expected: `milliseconds or a duration such as 30s or 1h30m, from ${min} ms to ${HEADER_LIMITS.durationDays} days`,
     parse: (text) => within(millisecondsOrNull(text), min, DURATION_MAX_MS),
-    portable: (text) => (FINE_FRACTION.test(text) ? String(millisecondsOrNull(text) ?? text) : text),
   };
 }
 

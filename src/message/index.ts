@@ -14,7 +14,6 @@ export {
   withoutAsserted,
 } from './header-names.ts';
 export { dueTime, headerText, invalidHeaders, optionHeaders, readOptions, textHeader } from './message-options.ts';
-export { unportableHeader } from './message-options.ts';
 export type { MessageOptions } from './message-options.ts';
 export { deadLetterHeaders, originHeaders, readDeadLetter, readOrigin } from './origin.ts';
 export type { Origin } from './origin.ts';
@@ -39,7 +38,7 @@ export { errorGroupKey } from './error-groups.ts';
 export type { ErrorText } from './error-groups.ts';
 export { BACKOFF, BACKOFF_MAX_MS, backoffDelayMs, backoffSteps } from './backoff.ts';
 export type { Backoff } from './backoff.ts';
-export { FILTER_LIMITS, filterHeaders, selectorBytesMax } from './filter/filter.ts';
+export { FILTER_LIMITS, filterHeaders } from './filter/filter.ts';
 export type { Filter, FilterKey, FilterLookup, InvalidFilter } from './filter/filter.ts';
 export { compileSqlFilter } from './filter/sql-filter.ts';
 export { compileTagFilter } from './filter/tag-filter.ts';

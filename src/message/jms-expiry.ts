@@ -1,6 +1,6 @@
 /**
  * ActiveMQ's shared dead-letter queue takes no non-persistent message that has expired. Here that holds only for JMS producers,
- * which must ask for that mode. Over STOMP it is the default, and programs written for 0.4.0 expect their dead letters.
+ * which must ask for that mode. Over STOMP it is the default, so an expired message is kept as a dead letter.
  */
 import type { RecordHeader } from '../../storage/batch/index.ts';
 import { headerText } from './message-options.ts';

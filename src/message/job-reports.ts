@@ -140,7 +140,7 @@ export function boundedErrors(errors: readonly AttemptError[]): readonly Attempt
   return kept;
 }
 
-/** Reads a JSON list of errors. Below feature level 3 a client can write a dead letter's headers, so anything else is ignored. */
+/** Reads a JSON list of errors. A stored header may have come from a client, so anything else is ignored. */
 export function readErrors(json: string | null): readonly AttemptError[] {
   const list = json === null ? [] : parsed(json);
   if (!Array.isArray(list)) return [];

@@ -83,8 +83,6 @@ const FORMATS: { readonly [Name in OptionName]-?: ValueFormat<NonNullable<Parsed
 const OPTION_NAMES = Object.keys(FORMATS) as readonly OptionName[];
 const OPTION_OF_HEADER = new Map<string, OptionName>(OPTION_NAMES.map((name) => [HEADERS[name], name]));
 const KNOWN_HEADERS = new Set<string>(Object.values(HEADERS));
-/** Older nodes would not act on these. */
-const LEVEL_3_HEADERS: readonly string[] = [HEADERS.attempts, HEADERS.backoff, HEADERS.dedupeId];
 /** No valid value is longer. */
 const VALUE_BYTES_MAX = HEADER_LIMITS.lookupKeys * (HEADER_LIMITS.keyBytes + 1);
 const QUOTED_MAX = 48;
@@ -165,19 +163,6 @@ export function invalidHeaders(headers: readonly RecordHeader[], now: number): s
   return invalidDedupe(options);
 }
 
-/** Why nodes below feature level 3 would misread these headers; null if they would not. */
-export function unportableHeader(headers: readonly RecordHeader[]): string | null {
-  for (const { key, value } of headers) {
-    if (LEVEL_3_HEADERS.includes(key)) return `${key} needs feature level 3: run \`flotilla cluster upgrade\``;
-    const name = OPTION_OF_HEADER.get(key);
-    const portable = name === undefined ? undefined : FORMATS[name].portable;
-    if (portable === undefined || value === null) continue;
-    const text = decodeHeader(value);
-    if (portable(text) !== text) return `${key}: ${quote(text)} needs feature level 3; send ${portable(text)}`;
-  }
-  return null;
-}
-
 function optionText(value: NonNullable<MessageOptions[OptionName]>): string {
   if (typeof value !== 'object') return String(value);
   return 'getTime' in value ? String(value.getTime()) : value.join(' ');
@@ -189,8 +174,7 @@ export function optionHeaders(options: MessageOptions): RecordHeader[] {
   for (const name of OPTION_NAMES) {
     const value = options[name];
     if (value === undefined) continue;
-    const text = optionText(value);
-    headers.push(textHeader(HEADERS[name], FORMATS[name].portable?.(text) ?? text));
+    headers.push(textHeader(HEADERS[name], optionText(value)));
   }
   return headers;
 }

@@ -3,7 +3,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Returning } from '../../src/queue/engine/machine/returning.ts';
 import { emptyImage } from '../../src/cluster/metadata/index.ts';
-import { queueConfigsAboveLevel } from '../../src/cluster/metadata/queue-config.ts';
 import {
   hashOf,
   IDLE_STATUS,
@@ -33,9 +32,9 @@ class Rig {
   keys = [];
   states = [SubscriptionState.inMemory(), SubscriptionState.inMemory()];
 
-  constructor(configs = {}, featureLevel = 3) {
+  constructor(configs = {}) {
     const topic = { name: 'q', configs: new Map(Object.entries({ 'queue.dead.letter': 'bury', ...configs })) };
-    this.policy = subscriptionPolicy({ ...emptyImage(), featureLevel }, topic, '');
+    this.policy = subscriptionPolicy(emptyImage(), topic, '');
     this.failover();
   }
 
@@ -161,8 +160,8 @@ describe('attempts', () => {
     expect(buried).toEqual([[], [], [0]]);
   });
 
-  it.each([5, 6])('keeps a suspect that is lost in company and doubles its wait, at feature level %i', (level) => {
-    const rig = new Rig({ 'queue.delivery.limit': '2' }, level);
+  it('keeps a suspect that is lost in company and doubles its wait', () => {
+    const rig = new Rig({ 'queue.delivery.limit': '2' });
     rig.publish('.');
     const doublings = [true, true, true, true, false].map((holdsOthers) => {
       rig.turn(100_000);
@@ -177,19 +176,18 @@ describe('attempts', () => {
   });
 
   it.each([
-    [6, 2, [1, 1, 1, 1, 1, 1, 2]],
-    [6, 1, [1, 1, 1, 1, 1, 1]],
-    [6, -1, Array(20).fill(1)],
-    [5, 2, Array(20).fill(1)],
-  ])('counts shutdowns after five free ones, from feature level 6 (level %i, limit %i)', (level, limit, expected) => {
-    const rig = new Rig({ 'queue.delivery.limit': `${limit}` }, level);
+    [2, [1, 1, 1, 1, 1, 1, 2]],
+    [1, [1, 1, 1, 1, 1, 1]],
+    [-1, Array(20).fill(1)],
+  ])('counts shutdowns after five free ones (limit %i)', (limit, expected) => {
+    const rig = new Rig({ 'queue.delivery.limit': `${limit}` });
     rig.publish('.');
     const attempts = [];
     while (rig.inState('buried').length === 0 && attempts.length < 20) {
       rig.turn(60_000);
       const taken = rig.take(rig.machine.attach({ holder: 'worker.1.1.a' }));
       attempts.push(taken[0].attempts);
-      expect(taken[0].isSuspect).toBe(level === 6 && limit > 0 && attempts.length > 5);
+      expect(taken[0].isSuspect).toBe(limit > 0 && attempts.length > 5);
       rig.machine.settle(taken, { kind: 'return', wasStarted: true, delayMs: 3000, isShutdown: true, isAlone: true });
       rig.failover();
     }
@@ -197,25 +195,21 @@ describe('attempts', () => {
   });
 
   it.each([
-    [6, 'unknown', [1, 2]],
-    [6, 'not-started', []],
-    [5, 'unknown', []],
-  ])(
-    'at level %i, a close takes no attempt of the %s messages behind the first, and suspects %j',
-    (level, progress, suspects) => {
-      const rig = new Rig({ 'queue.delivery.limit': '2' }, level);
-      rig.publish('...');
-      const closing = rig.machine.attach({ holder: 'a' });
-      const held = rig.take(closing).map((each, at) => ({ ...each, progress: at === 0 ? 'unknown' : progress }));
-      rig.machine.releaseClosed(closing, held);
-      rig.failover();
-      const consumer = rig.machine.attach({ holder: 'b' });
-      const again = [];
-      while (rig.inState('ready').length > 0) rig.machine.settle(again[again.push(rig.take(consumer, 1)) - 1], ACK);
-      expect(again.flat().map(({ attempts, requeues }) => attempts - requeues)).toEqual([2, 1, 1]);
-      expect(offsetsOf(again.flat().filter(({ isSuspect }) => isSuspect))).toEqual([0, ...suspects]);
-    },
-  );
+    ['unknown', [1, 2]],
+    ['not-started', []],
+  ])('a close takes no attempt of the %s messages behind the first, and suspects %j', (progress, suspects) => {
+    const rig = new Rig({ 'queue.delivery.limit': '2' });
+    rig.publish('...');
+    const closing = rig.machine.attach({ holder: 'a' });
+    const held = rig.take(closing).map((each, at) => ({ ...each, progress: at === 0 ? 'unknown' : progress }));
+    rig.machine.releaseClosed(closing, held);
+    rig.failover();
+    const consumer = rig.machine.attach({ holder: 'b' });
+    const again = [];
+    while (rig.inState('ready').length > 0) rig.machine.settle(again[again.push(rig.take(consumer, 1)) - 1], ACK);
+    expect(again.flat().map(({ attempts, requeues }) => attempts - requeues)).toEqual([2, 1, 1]);
+    expect(offsetsOf(again.flat().filter(({ isSuspect }) => isSuspect))).toEqual([0, ...suspects]);
+  });
 
   it('spares prefetched messages whose locks expire, also the last of them', () => {
     const rig = new Rig({ 'queue.delivery.limit': '1', 'queue.lock.ms': '100' });
@@ -234,11 +228,10 @@ describe('attempts', () => {
   });
 
   it.each([
-    ['a single message', '.', {}, 3],
-    ['independent messages', '..', { isolation: 'none' }, 3],
-    ['feature level 2', '..', {}, 2],
-  ])('counts a lost consumer for %s', (_name, keys, options, level) => {
-    const rig = new Rig({ 'queue.delivery.limit': '1' }, level);
+    ['a single message', '.', {}],
+    ['independent messages', '..', { isolation: 'none' }],
+  ])('counts a lost consumer for %s', (_name, keys, options) => {
+    const rig = new Rig({ 'queue.delivery.limit': '1' });
     rig.publish(keys);
     const consumer = rig.machine.attach({ holder: 'a', ...options });
     rig.take(consumer);
@@ -268,18 +261,15 @@ describe('attempts', () => {
     expect(rig.machine.list(null, 0, 9).map(({ lock }) => lock.remainingMs)).toEqual([100_000, 1000]);
   });
 
-  it('redelivers requeued messages without limit, and counts them below feature level 3', () => {
-    const last = [3, 2].map((level) => {
-      const rig = new Rig({ 'queue.delivery.limit': '2', 'queue.lock.ms': '100' }, level);
-      rig.publish('.');
-      const consumer = rig.machine.attach({ holder: 'a', requeueOnExpiry: true });
-      rig.take(consumer);
-      rig.turn(100);
-      for (let round = 0; round < 30; round += 1) rig.machine.settle(rig.take(consumer), REQUEUE);
-      rig.failover();
-      return rig.take(rig.machine.attach({ holder: 'b' }));
-    });
-    expect(last).toMatchObject([[{ attempts: 32, requeues: 31 }], []]);
+  it('redelivers requeued messages without limit', () => {
+    const rig = new Rig({ 'queue.delivery.limit': '2', 'queue.lock.ms': '100' });
+    rig.publish('.');
+    const consumer = rig.machine.attach({ holder: 'a', requeueOnExpiry: true });
+    rig.take(consumer);
+    rig.turn(100);
+    for (let round = 0; round < 30; round += 1) rig.machine.settle(rig.take(consumer), REQUEUE);
+    rig.failover();
+    expect(rig.take(rig.machine.attach({ holder: 'b' }))).toMatchObject([{ attempts: 32, requeues: 31 }]);
   });
 
   it('stores the largest counts in a row', () => {
@@ -304,16 +294,6 @@ describe('attempts', () => {
       return (rig.machine.info(0).dueAt ?? rig.time) - rig.time;
     });
     expect(seen).toEqual(delays);
-  });
-
-  it('refuses the new configs below feature level 3', () => {
-    const configs = [
-      ['queue.order', 'group'],
-      ['queue.delayed.retry', 'all'],
-      ['queue.lock.ms', `${2 ** 31}`],
-    ].map((entry) => new Map([entry]));
-    for (const each of configs) expect(queueConfigsAboveLevel(each, 2)).toContain('needs feature level 3');
-    for (const each of configs) expect(queueConfigsAboveLevel(each, 3)).toBeNull();
   });
 });
 

@@ -4,7 +4,7 @@ import { seededRandom } from '../../raft/index.ts';
 import { BufferedLine, Decoder, Encoder, Pager, Table } from '../../src/queue/engine/index-store/index.ts';
 
 /** A line on small pages, with a cache of 600 and a checkpoint at 1,000 changed ones. */
-function storedLine(buffersRows) {
+function storedLine(isBuffered) {
   const stored = new Map();
   const rig = { pager: null, line: null, transfers: 0, stored };
   const read = (id) => {
@@ -12,9 +12,9 @@ function storedLine(buffersRows) {
     return stored.get(id) ?? null;
   };
   const open = (position, root) => {
-    rig.pager = Object.assign(new Pager(read, position, 48), { buffersRows });
+    rig.pager = new Pager(read, position, 48);
     rig.pager.limitCache(600);
-    rig.line = new BufferedLine(rig.pager, root);
+    rig.line = isBuffered ? new BufferedLine(rig.pager, root) : new Table(rig.pager, 2, root);
   };
   const checkpoint = () => {
     const { position, writes } = rig.pager.checkpoint();
@@ -40,8 +40,8 @@ function storedLine(buffersRows) {
 }
 
 it('reads and writes far fewer pages for scattered rows with its buffer', () => {
-  const [plain, buffered] = [false, true].map((buffersRows) => {
-    const [rig, random] = [storedLine(buffersRows), seededRandom(1)];
+  const [plain, buffered] = [false, true].map((isBuffered) => {
+    const [rig, random] = [storedLine(isBuffered), seededRandom(1)];
     for (let row = 0; row < 50_000; row += 1) {
       if (row === 40_000) rig.transfers = 0;
       rig.put([random.below(2 ** 30), row]);

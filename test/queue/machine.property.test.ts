@@ -27,7 +27,7 @@ class Model {
 
   move(message, state, more = {}) {
     Object.assign(message, { state, holder: null, dueAt: null, yields: false, place: null }, more);
-    if (state === 'ready' && message.yields && this.policy.hasYields) message.place = this.logEnd();
+    if (state === 'ready' && message.yields) message.place = this.logEnd();
     if (state !== null) return;
     this.messages = this.messages.filter((each) => each !== message);
     this.finished += 1;
@@ -242,7 +242,6 @@ const policies = fc
     order: fc.constantFrom('none', 'key', 'strict'),
     deadLetter: fc.constantFrom('topic', 'bury', 'drop'),
     deliveryLimit: fc.constantFrom(null, 1, 3),
-    hasYields: fc.constantFrom(true, true, false),
     inFlightMax: fc.constantFrom(3, 100),
   })
   .map((drawn) => ({ ...drawn, lockMs: LOCK_MS, graceMs: GRACE_MS, retryScheduleMs: RETRY_MS, forwardTopic: null }));

@@ -63,6 +63,16 @@ export class QueueRig {
   settle(receipts, kind, subscription = this.queue) {
     return this.cluster.wait(subscription.settle(receipts, { kind }));
   }
+  /** Purges or kicks at the leader, to the end. Null if it has lost the lead. */
+  async bulk(action, max = Infinity) {
+    const { queue } = this;
+    const start = await queue?.bulk.begin(action);
+    if (!start) return null;
+    const run = `run-${(this.bulkRuns = (this.bulkRuns ?? 0) + 1)}`;
+    let position = { next: 0, end: start.end, count: 0, max: Math.min(max, start.total) };
+    while (position !== null && position.next < position.end) position = await queue.bulk.step(action, run, position);
+    return position && position.count;
+  }
 
   /** Each replica's state, once all have applied the whole log. */
   async replicaStates() {

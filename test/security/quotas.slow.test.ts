@@ -176,11 +176,6 @@ it('rejects invalid changes and filters, and stores nothing for them', async () 
   expect(await rig.cluster.wait(rig.quotas.list())).toEqual([]);
 });
 
-it('needs feature level 2', async () => {
-  const rig = await startNode(['feature.level.initial=1']);
-  await expect(rig.setQuota(APP, { request_rate: 1 })).rejects.toThrow('cluster upgrade');
-});
-
 it('sets, lists and deletes from the command line', async () => {
   const { cluster } = await startNode();
   const output = [];

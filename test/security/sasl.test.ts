@@ -2,7 +2,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { sampleRequest } from './sample-request.ts';
-import { errorsIn, passwordOf, SaslCluster, upsertion } from './sasl-cluster.ts';
+import { passwordOf, SaslCluster } from './sasl-cluster.ts';
 
 const sizeField = (size) => Buffer.from(size.toString(16).padStart(8, '0'), 'hex');
 const isServed = async (socket) => (await socket.ask('metadata', { topics: [] })) !== null;
@@ -126,22 +126,4 @@ it('disconnects a user whose password changed, and does not recreate a deleted b
   await own.startAll();
   expect(await (await own.connect()).plain('admin')).toMatchObject({ errorCode: 58 });
   expect(await (await own.connect()).plain('alice', 'new')).toMatchObject({ errorCode: 0 });
-});
-
-it('admits the bootstrap user at feature level 1, and stores users only after the upgrade', async () => {
-  const old = new SaslCluster([
-    'feature.level.initial=1',
-    'security.protocol=PLAINTEXT',
-    'listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT',
-  ]);
-  await old.startAll();
-  const admin = await old.login('admin');
-  expect(
-    errorsIn(await admin.ask('alterUserScramCredentials', { deletions: [], upsertions: [upsertion('alice')] })),
-  ).toEqual([35]);
-  expect(old.image().security.users.size).toBe(0);
-  await old.wait(
-    old.node(1).node.commands().submit({ kind: 'raise-feature-level', level: 2, validateOnly: false }, 1000),
-  );
-  await old.until(() => old.image().security.users.has('admin'), 1000, 'the bootstrap user is stored');
 });

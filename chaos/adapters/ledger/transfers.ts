@@ -14,8 +14,6 @@ export interface TransferHistory {
   readonly outputs: readonly MessageHistory[];
   /** When its first input was delivered. */
   readonly since: number;
-  /** False below feature level 4, where work may be repeated but not lost. */
-  readonly isAtomic: boolean;
   outcome: 'open' | 'committed' | 'refused' | 'unknown';
 }
 
@@ -47,7 +45,7 @@ export function appliedAtomically(
   transfers: readonly TransferHistory[],
   faults: FaultHistory,
 ): readonly TransferHistory[] {
-  return transfers.filter((each) => each.isAtomic && isApplied(each) && !faults.mayBeUnsynced(each.since, Infinity));
+  return transfers.filter((each) => isApplied(each) && !faults.mayBeUnsynced(each.since, Infinity));
 }
 
 /** What a drain still waits for, as violations. */

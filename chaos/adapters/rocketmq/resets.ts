@@ -16,8 +16,7 @@ async function round(context: ScenarioContext, user: User, client: RemotingClien
   const call = async (code: number, fields: Record<string, string | number>): Promise<number | null> => {
     const response = await client.call(code, fields);
     const failure = failureOf(response);
-    if (failure !== null && !failure.includes('needs feature level 3'))
-      checkRefusal(context, since, `request ${code} of ${user.name} failed (${failure})`);
+    if (failure !== null) checkRefusal(context, since, `request ${code} of ${user.name} failed (${failure})`);
     return failure === null ? Number(response.fields['offset'] ?? 0) : null;
   };
   const report = (what: string): boolean => {

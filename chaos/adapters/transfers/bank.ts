@@ -1,6 +1,5 @@
 /** The queues of the scenario `transfers`. It draws what each transfer sends and keeps the ledger, so a mover only speaks its protocol. */
 import { HEADERS } from '../../../src/message/index.ts';
-import { FeatureLevel } from '../../../src/platform/feature-level/index.ts';
 import type { TrackedDelivery, TrackedQueue, TransferHistory } from '../ledger/index.ts';
 import { checkRefusal, compose } from '../programs/index.ts';
 import type { Outgoing } from '../programs/index.ts';
@@ -34,28 +33,13 @@ export type Mover = (context: ScenarioContext, user: User, bank: Bank) => Promis
 
 export class Bank {
   readonly source: TrackedQueue;
-  /** The cluster began at feature level 5, so a client can repeat any commit. */
-  readonly hasIdentities: boolean;
   readonly #context: ScenarioContext;
   readonly #accounts: Accounts;
-  /** A node that restarts has an old level until it has caught up, which excuses nothing in such a cluster. */
-  readonly #beganAtomic: boolean = false;
 
   constructor(context: ScenarioContext, accounts: Accounts) {
     this.source = accounts.source;
     this.#context = context;
     this.#accounts = accounts;
-    this.#beganAtomic = this.isAtomic;
-    this.hasIdentities = context.stage.cluster
-      .nodes()
-      .every(({ node }) => node.image().featureLevel >= FeatureLevel.V5);
-  }
-
-  /** Whether every node that could get a commit now knows of feature level 4. */
-  get isAtomic(): boolean {
-    if (this.#beganAtomic) return true;
-    const nodes = this.#context.stage.cluster.nodes();
-    return nodes.length > 0 && nodes.every(({ node }) => node.image().featureLevel >= FeatureLevel.V4);
   }
 
   /**
@@ -78,7 +62,6 @@ export class Bank {
       inputs: inputs.map(({ message }) => message),
       outputs: owed.map(({ message }) => message),
       since: Math.min(...inputs.map(({ at }) => at)),
-      isAtomic: this.isAtomic,
       outcome: 'open',
     };
     transfers.push(transfer);
@@ -107,7 +90,7 @@ export class Bank {
 
   /** All attempts on an input share the id, so the debit would be lost if an aborted one claimed it. */
   #withId(user: User, output: Output, [input]: readonly TrackedDelivery[]): Output {
-    const isExact = this.isAtomic && !this.#context.health.mayBeUnsynced(0, Infinity);
+    const isExact = !this.#context.health.mayBeUnsynced(0, Infinity);
     if (input === undefined || output.target !== this.#accounts.debits.name || !isExact || user.oneIn(2)) return output;
     return { ...output, headers: { ...output.headers, [HEADERS.dedupeId]: input.message.id } };
   }

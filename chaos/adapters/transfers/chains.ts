@@ -12,7 +12,6 @@ import { connectNatively, insist, orClientError } from '../native/clients.ts';
 import { checkRefusal, createQueue } from '../programs/index.ts';
 import type { ScenarioContext } from '../scenario.ts';
 import type { User } from '../user.ts';
-import type { Bank } from './bank.ts';
 import { losingCommits } from './lost-responses.ts';
 
 const PAUSE_MS = 200;
@@ -102,8 +101,7 @@ class Chains {
   }
 }
 
-export async function startChains(context: ScenarioContext, bank: Bank): Promise<void> {
-  if (!bank.hasIdentities) return;
+export async function startChains(context: ScenarioContext): Promise<void> {
   await Promise.all(['steps', 'deposits'].map((kind) => createQueue(context, `${context.name}.${kind}`, {}, 2)));
   context.task('chains', (user) => new Chains(context, user).passIds());
   context.task('depositor', (user) => new Chains(context, user).deposit());

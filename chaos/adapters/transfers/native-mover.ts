@@ -116,8 +116,7 @@ async function keepMoving(
   bank: Bank,
   move: (mover: NativeMover) => Promise<void>,
 ): Promise<void> {
-  while (!bank.isAtomic) await user.sleep(250);
-  const ports = losingCommits(user.ports, () => bank.hasIdentities && context.isBusy() && user.oneIn(6));
+  const ports = losingCommits(user.ports, () => context.isBusy() && user.oneIn(6));
   for (;;) {
     const { client, kafka } = connectNatively(context, user, ports);
     const mover = new NativeMover(context, user, bank, client);

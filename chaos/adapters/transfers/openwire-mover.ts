@@ -36,7 +36,6 @@ async function commit(
 }
 
 export const moveOverOpenWire: Mover = async (context, user, bank) => {
-  while (!bank.isAtomic) await user.sleep(500);
   let connections = 0;
   const make = (): OpenWireClient => new OpenWireClient(`${user.name}-${(connections += 1)}`);
   await reconnecting(context, user, [make, 'openwire'], async (client) => {

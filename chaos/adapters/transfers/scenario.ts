@@ -124,7 +124,7 @@ export const transfers: Scenario = {
     const accounts = { source, debits, credits, events, hazards };
     const bank = new Bank(context, accounts);
     await startBatches(context, accounts);
-    await startChains(context, bank);
+    await startChains(context);
     startPublisher(context, 'feeder', () => toQueue(source), { everyMs: 200, mode: 'confirm' });
     context.task('burster', (user) => feedBursts(context, user, source));
     for (const [protocol, move] of Object.entries(MOVERS)) context.spawn(protocol, (user) => move(context, user, bank));

@@ -16,7 +16,6 @@ import type { Millis, Random } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { LogMarker, PartitionLog, RecordRun, Settled } from '../log/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { Periodic } from '../../platform/ports/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
@@ -53,7 +52,6 @@ export interface CoordinatorPartitionOptions {
   readonly patterns: TopicPatterns;
   readonly rebalances?: RebalanceHistory;
   readonly topics: () => TopicsView;
-  readonly featureLevel?: () => number;
   readonly mayBeRocketMq?: ExpiryContext['mayBeRocketMq'];
   readonly losses: LoweringSources;
 }
@@ -386,7 +384,7 @@ export class CoordinatorPartition {
       if (group !== undefined) this.forgetDeleted(group);
       this.deleteConsumerGroup(id, () => undefined);
     }
-    if ((this.options.featureLevel?.() ?? 0) >= FeatureLevel.V5) this.consumers.storeEmptySince();
+    this.consumers.storeEmptySince();
   }
 
   /**

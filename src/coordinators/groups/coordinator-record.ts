@@ -24,7 +24,7 @@ const GROUP_KEY_TYPE = 2;
 const OFFSET_VALUE_VERSION = 4;
 const GROUP_VALUE_VERSION = 3;
 
-/** Kafka's value, with two tagged fields of our own. They are written from feature level 8 on. */
+/** Kafka's value, with two tagged fields of our own. */
 const offsetValue = {
   ...offsetCommitValue,
   fields: { ...offsetCommitValue.fields, lossTerm: 'int64 4+ tag 10000', expiresAt: 'int64 4+ tag 10001 = -1' },
@@ -43,7 +43,7 @@ export interface CommittedOffset {
   readonly expiresAt: number | null;
   /** Null when the writer did not know it. */
   readonly topicId: string | null;
-  /** The partition's last loss term at the commit. Absent if it had none. Feature level 8. */
+  /** The partition's last loss term at the commit. Absent if it had none. */
   readonly lossTerm?: number | undefined;
 }
 
@@ -78,15 +78,11 @@ export function offsetRecord(
     leaderEpoch: value.leaderTerm ?? -1,
     metadata: value.metadata,
     commitTimestamp: value.committedAt,
-    expireTimestamp: value.expiresAt ?? -1,
     topicId: value.topicId ?? ZERO_UUID,
     lossTerm: value.lossTerm ?? 0,
     expiresAt: value.expiresAt ?? -1,
   };
-  // Of Kafka's versions, only 1 can hold an expiry; it holds neither term nor topic id.
-  const version =
-    value.expiresAt !== null && value.topicId === null && value.lossTerm === undefined ? 1 : OFFSET_VALUE_VERSION;
-  return { key, value: encode(codec, version, offsetValue, version, body) };
+  return { key, value: encode(codec, OFFSET_VALUE_VERSION, offsetValue, OFFSET_VALUE_VERSION, body) };
 }
 
 export function groupRecord(

@@ -107,10 +107,9 @@ export class GroupCoordinator {
     const forked = random.fork(`groups ${log.partition} ${log.term}`);
     const [codec, topics] = [this.#codec, () => topicsView(image())];
     const around = { settings, clock, random: forked, sink, codec, patterns, topics, losses: { image, askTermStarts } };
-    const featureLevel = (): number => image().featureLevel;
     const mayBeRocketMq = (group: string, stored: NamedOffset): boolean =>
       suggestsRocketMq(image(), servesRocketMq, group, stored);
-    return new CoordinatorPartition({ log, ...around, featureLevel, mayBeRocketMq, rebalances: this.rebalances });
+    return new CoordinatorPartition({ log, ...around, mayBeRocketMq, rebalances: this.rebalances });
   }
 
   /** This node does not lead the partition any more, or not in `term`. Does nothing when a later term has begun already. */

@@ -17,7 +17,6 @@ export type { CoordinatorSettings } from './settings.ts';
 export { txnOffsetCommit } from './offsets/txn-offset-commit.ts';
 export { persistRebalances } from './rebalance-file.ts';
 export type { Rebalance } from './rebalance-history.ts';
-export { SHARE_GROUPS_DISABLED } from './share/share-lookup.ts';
 export { shareGroupDescribe, shareGroupHeartbeat } from './share/share-membership.ts';
 export { alterShareGroupOffsets, deleteShareGroupOffsets, describeShareGroupOffsets } from './share/share-offsets.ts';
 export { updateShareState } from './share/share-state.ts';

@@ -1,5 +1,5 @@
 /**
- * Lists, describes and deletes consumer groups, for admin tools. The calls need feature level 3, and the caller authorizes them.
+ * Lists, describes and deletes consumer groups, for admin tools. The caller authorizes the calls.
  *
  * A group exists while it has members, committed offsets, a subscription or configs.
  */

@@ -50,8 +50,7 @@ export interface NodeReport {
   /** A report with a lower one is outdated. */
   readonly sequence: number;
   readonly members: readonly string[];
-  /** Absent from a node of an earlier release. */
-  readonly clients?: readonly MemberDetails[];
+  readonly clients: readonly MemberDetails[];
   /** The newest for each topic. */
   readonly subscriptions: readonly Subscription[];
   readonly locks: readonly HeldLock[];
@@ -167,7 +166,7 @@ export class GroupDirectory {
     const view = { version: version(), members: group.members, subscriptions, hasLocks: group.locks.size > 0, granted };
     if (request.wantsClients !== true) return ok(view);
     // A client that has moved is in two reports for a while.
-    const clients = new Map(reports.flatMap((report) => report.clients ?? []).map((each) => [each.clientId, each]));
+    const clients = new Map(reports.flatMap((report) => report.clients).map((each) => [each.clientId, each]));
     return ok({ ...view, clients: [...clients.values()] });
   }
 

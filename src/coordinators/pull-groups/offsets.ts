@@ -7,7 +7,6 @@
 import { millis } from '../../../raft/index.ts';
 import { offsetCommit, offsetFetch, RESET_MARK, ROCKETMQ_MARK } from '../groups/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { LogSink, Timer } from '../../platform/ports/index.ts';
 import { OK, ok, queueError } from '../../queue/service/index.ts';
@@ -74,11 +73,9 @@ function pendingReset(node: GroupNode, queue: GroupQueue): Reset | null {
   return { id: `${stored.committedAt}/${stored.offset}`, offset: stored.offset };
 }
 
-const markOf = (node: GroupNode): string => (node.image().featureLevel >= FeatureLevel.V5 ? ROCKETMQ_MARK : '');
-
 function isCurrent(node: GroupNode, commit: Commit): boolean {
   const stored = storedOffset(node, commit);
-  if (stored?.offset !== commit.offset || stored.metadata !== markOf(node)) return false;
+  if (stored?.offset !== commit.offset || stored.metadata !== ROCKETMQ_MARK) return false;
   return node.options.ports.clock.wallNow() - stored.committedAt < REFRESH_MS;
 }
 
@@ -103,7 +100,7 @@ async function commitHere(node: GroupNode, commits: readonly Commit[]): Promise<
     return reset?.id === commit.reset ? null : reset;
   });
   const changed = commits.filter((commit, index) => refusals[index] === null && !isCurrent(node, commit));
-  const stored = await store(node, changed, markOf(node));
+  const stored = await store(node, changed, ROCKETMQ_MARK);
   return stored.kind === 'error' ? stored : ok(refusals.some((reset) => reset !== null) ? refusals : null);
 }
 
@@ -175,7 +172,7 @@ export class GroupOffsets {
     return ok(typeof value === 'number' ? value : (value?.offset ?? null));
   }
 
-  /** Commits the offsets in one batch, and moves the group's running consumers there. Needs feature level 3. */
+  /** Commits the offsets in one batch, and moves the group's running consumers there. */
   reset(group: string, offsets: readonly GroupOffset[]): Promise<Result> {
     return this.#reset(group, offsets);
   }

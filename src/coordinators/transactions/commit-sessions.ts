@@ -1,6 +1,6 @@
 /**
  * The last commit of each client session, as records of `__transaction_state` (docs/internals/queue-transactions.md).
- * It reflects what is appended, which may not be committed yet. Needs feature level 5.
+ * It reflects what is appended, which may not be committed yet.
  */
 import {
   COMMIT_FENCE_PREFIX,

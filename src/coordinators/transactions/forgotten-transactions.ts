@@ -3,7 +3,6 @@ import { TERM_JUMP } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { isImportedProducer } from '../../partition/index.ts';
 import type { Partition } from '../../partition/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import { ok } from '../../queue/service/index.ts';
 import type { LeaderCall, Router } from '../../queue/service/index.ts';
@@ -55,9 +54,9 @@ export class ForgottenTransactions {
 
   /** Call it for a new leader, and for every leader after {@link hasNewLoss}. */
   check(partition: Partition): void {
-    const { topicsByName, topicsById, featureLevel } = this.#router.context.image();
+    const { topicsByName, topicsById } = this.#router.context.image();
     const topic = topicsByName.get(this.#coordinator.topic.name);
-    if (topic === undefined || partition.leading === null || featureLevel < FeatureLevel.V5) return;
+    if (topic === undefined || partition.leading === null) return;
     const { producers, id, leading } = partition;
     const mayLackRecords = topic.gaps !== undefined || topic.partitions.some(({ uncleanTerm }) => uncleanTerm !== null);
     // A forced quorum shows only in its term.

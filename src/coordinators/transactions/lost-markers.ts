@@ -3,7 +3,6 @@
  * and nothing else would release their messages or let the log start move.
  */
 import type { Partition } from '../../partition/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import { ok } from '../../queue/service/index.ts';
 import type { LeaderCall, Result, Router } from '../../queue/service/index.ts';
@@ -43,7 +42,7 @@ export class LostMarkers {
 
   /** Watches the transactions that a new leader finds open. */
   onLeadership(partition: Partition): void {
-    if (partition.leading === null || this.#router.context.image().featureLevel < FeatureLevel.V4) return;
+    if (partition.leading === null) return;
     const { producers } = partition;
     producers.whenReady(() => {
       for (const producerId of producers.state.transactions.openProducers)

@@ -19,7 +19,6 @@ export interface BeginRequest {
   readonly timeoutMs: number;
   /** The caller's `metadataClock`. */
   readonly seenAt: number;
-  /** Needs feature level 5. */
   readonly identities?: readonly CommitIdentity[] | undefined;
 }
 
@@ -27,9 +26,9 @@ export interface EndRequest {
   readonly transactionalId: string;
   readonly producer: ProducerIdentity;
   readonly commits: boolean;
-  /** Needs feature level 5. It commits only if all of them may. */
+  /** It commits only if all of them may. */
   readonly identities?: readonly CommitIdentity[] | undefined;
-  /** Needs feature level 5. Nothing was or will be written under it, so its abort needs no markers. */
+  /** Nothing was or will be written under it, so its abort needs no markers. */
   readonly isUnused?: true;
 }
 

@@ -3,7 +3,6 @@ import { present } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { metadataClock } from '../../cluster/metadata/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { CommitProducer } from '../../queue/engine/index.ts';
 import { ok, participantsKey, queueError, REQUEST_TIMEOUT_MS, timedOut } from '../../queue/service/index.ts';
@@ -245,7 +244,7 @@ export class TransactionPool implements TransactionPort {
     const end = (commits: boolean): Promise<Result<boolean>> => {
       const ended = this.#finish(slot, { transactionalId, producer, commits, identities });
       // In the same turn, so that the decision and the spare share an append.
-      if (commits && !router.closed && router.context.image().featureLevel >= FeatureLevel.V5)
+      if (commits && !router.closed)
         this.#spares.onCommit(key, timeoutMs, (spareMs) =>
           this.#beginSpare(coordinator, { participants, timeoutMs: spareMs }),
         );

@@ -1,6 +1,5 @@
 /** A compiled condition on record headers. Matching takes time linear in the size of the headers. */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { JMS_DIALECT, KEY_PROPERTY } from '../jms-fields.ts';
 
 /** A filter matches only messages for which `read` returns one of `values`. */
@@ -46,11 +45,6 @@ export const MATCH_ALL: Filter = { kind: 'filter', matches: () => true };
 
 export function invalidFilter(reason: string): InvalidFilter {
   return { kind: 'invalid', reason };
-}
-
-/** Below feature level 5, a queue's leader may be a node that cannot compile a longer selector. */
-export function selectorBytesMax(level: number): number {
-  return level >= FeatureLevel.V5 ? FILTER_LIMITS.selectorBytes : FILTER_LIMITS.bytes;
 }
 
 interface Filtered {

@@ -1,6 +1,5 @@
 /** Tubes as queues. A queue is created by the first `put` or `pause-tube`. That of a `put` is transient. */
 import { TRANSIENT } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Operations } from '../../queue/operations/index.ts';
 import { OK, ok, queueError, queueNameOfTopic, topicOfQueueName } from '../../queue/service/index.ts';
 import type { Counts, QueueError, Queues, Result, Source } from '../../queue/service/index.ts';
@@ -25,12 +24,12 @@ export function notATube(topic: string): QueueError {
 
 /** Resolves to the queue's number. */
 export async function declareTube(
-  { ids, node }: ServerState,
+  { ids }: ServerState,
   queues: Queues,
   topic: string,
   isPut = false,
 ): Promise<Result<number>> {
-  const isTransient = isPut && topic !== DEFAULT_TUBE && node.image().featureLevel >= FeatureLevel.V5;
+  const isTransient = isPut && topic !== DEFAULT_TUBE;
   const declared = await queues.declare(topic, {
     configs: { ...TUBE_CONFIGS, ...(isTransient && { [TRANSIENT]: 'true' }) },
   });

@@ -5,7 +5,6 @@
  * transport gets no response: the connection closes, and the client repeats the command elsewhere.
  */
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { Admission, checkCredentials, requiresLogin, startHeartbeat } from '../../server/index.ts';
@@ -264,8 +263,6 @@ export class OpenWireConnection implements Session<Frame> {
     );
     if (login.kind !== 'authenticated')
       return fatal(refusal(login.kind === 'failed' ? 'login' : 'unavailable', login.message));
-    if (node.image().featureLevel < FeatureLevel.V4)
-      return refusal('unsupported', 'OpenWire needs feature level 4: run `flotilla cluster upgrade`');
     if (clientId.length > CLIENT_ID_LENGTH_MAX)
       return refusal('client-id', `a client id has at most ${CLIENT_ID_LENGTH_MAX} characters`);
     const evict = (): Promise<void> => {

@@ -1,6 +1,6 @@
 /** The consumers and browsers of a connection, by id. Unsupported options are refused here, by name. */
 import type { Congestion } from '../../queue/service/index.ts';
-import { compileSqlFilter, FILTER_LIMITS, JMS_DIALECT, selectorBytesMax } from '../../message/index.ts';
+import { compileSqlFilter, FILTER_LIMITS, JMS_DIALECT } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
 import { Advisories, isAdvisory, isTemporaryAdvisory } from './advisories.ts';
@@ -134,8 +134,7 @@ export class Subscribers {
     if (refused !== null) return refused;
     if (info.subscriptionName !== null && this.list().some((each) => each.subscriptionName === info.subscriptionName))
       return refusal('conflict', `the durable subscription ${quoted(info.subscriptionName)} is in use`);
-    const bytesMax =
-      info.subscriptionName === null ? selectorBytesMax(context.node.image().featureLevel) : FILTER_LIMITS.bytes;
+    const bytesMax = info.subscriptionName === null ? FILTER_LIMITS.selectorBytes : FILTER_LIMITS.bytes;
     const filter = compileSqlFilter(info.selector ?? '', bytesMax);
     if (filter.kind === 'invalid') return refusal('selector', `invalid selector: ${filter.reason}`);
     if (parts.some(isAdvisory))

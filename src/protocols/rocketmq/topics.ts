@@ -6,7 +6,7 @@
  * DESCRIBE on the group allows describing its retry topic, whose route leads admin tools to the group.
  * WRITE on the trace topic allows creating it.
  */
-import { delayTopicOf, randomIdPrefix } from '../../cluster/controller/index.ts';
+import { randomIdPrefix } from '../../cluster/controller/index.ts';
 import { deadLetterSources, HALF_TOPIC_PREFIX, QUEUE_MODE } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { changeTopic, OK, ok, queueError } from '../../queue/service/index.ts';
@@ -142,16 +142,11 @@ export class Topics {
     const found = this.find(name, 'delete');
     if (found.kind === 'error') return found.code === 'not-found' ? OK : found;
     const { id, name: topic } = found.value;
-    const deleted = await this.#change(
+    return this.#change(
       { kind: 'delete-topics', topics: [{ kind: 'id', id }] },
       `delete topic ${topic}`,
       () => !this.#node.image().topicsById.has(id),
     );
-    const delays = delayTopicOf(this.#node.image(), topic);
-    // A controller of an earlier release leaves the delay queue behind.
-    return deleted.kind === 'ok' && delays !== null
-      ? this.#node.operations.internal.run('delete', { topic: delays.name })
-      : deleted;
   }
 
   /** Sets group configs, and deletes those whose value is null. The caller has authorized that. */

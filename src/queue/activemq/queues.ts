@@ -2,7 +2,6 @@
 import { queueMode, topicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { DEAD_LETTER_QUEUE, JMS_DIALECT } from '../../message/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Security } from '../../security/index.ts';
 import { topicOfQueue } from '../routing/index.ts';
 import type {
@@ -76,7 +75,7 @@ export class ActiveMqQueues {
       configs: {
         ...deadLetters,
         'queue.delivery.limit': '-1',
-        'queue.order': this.#node.image().featureLevel >= FeatureLevel.V3 ? 'group' : 'key',
+        'queue.order': 'group',
         'queue.overflow': 'reject',
         ...configs,
       },

@@ -1,7 +1,6 @@
 /** What forwarding needs from its node, and the messages that pass between a source and a target. */
 import { metadataClock } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
 import type { PartitionRef, QueueService, Result } from '../service/index.ts';
@@ -24,8 +23,8 @@ export interface AppendRequest {
   readonly hasKeylessRecord: boolean;
   /** What counts against the target's size limit. Default: the whole batch. */
   readonly checkedBytes?: number | undefined;
-  /** The target refuses the batch if a length limit leaves room for only a part. Otherwise it takes all or waits. */
-  readonly maySplit?: boolean;
+  /** Unused here, but a target of 0.8.0 needs it to refuse a batch of which a length limit leaves room for only a part. */
+  readonly maySplit: true;
 }
 
 export type AppendResponse =
@@ -46,8 +45,4 @@ export interface SourceContext extends ForwardingContext {
 /** An image that merely lags behind `metadataOffset` proves nothing. */
 export function wasDeleted(image: MetadataImage, topicId: string, metadataOffset: number): boolean {
   return metadataClock(image) >= metadataOffset && !image.topicsById.has(topicId);
-}
-
-export function mayPark(image: MetadataImage): boolean {
-  return image.featureLevel >= FeatureLevel.V3;
 }

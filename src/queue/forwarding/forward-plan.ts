@@ -133,11 +133,9 @@ export function forwardedHeaders(
   source: ForwardSource,
   message: ForwardedMessage,
   now: number,
-  hasJobIds: boolean,
 ): readonly RecordHeader[] {
   const headers = headersByCause(source, message, now);
-  if (hasJobIds && message.cause === 'redrive' && headerText(headers, HEADERS.onlyGroup) === null)
-    return resumeJobId(headers);
+  if (message.cause === 'redrive' && headerText(headers, HEADERS.onlyGroup) === null) return resumeJobId(headers);
   const path = pathOf(source, message);
   return path.length === 0 ? headers : [...headers, textHeader(HEADERS.forwardPath, path.join(' '))];
 }

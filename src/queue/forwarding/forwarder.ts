@@ -9,12 +9,10 @@ import { haveSameOrigin, refuseRestrictedTarget } from '../../cluster/metadata/i
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { partitionKey } from '../../message/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { PeekedMessage, Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import type { Owed } from './backlogs.ts';
-import { mayPark } from './context.ts';
 import type { SourceContext } from './context.ts';
 import { FanOuts } from './fan-outs.ts';
 import { forwardedHeaders, routeOf } from './forward-plan.ts';
@@ -34,8 +32,6 @@ const WINDOW_BYTES = 4 << 20;
 /** Keeps the intents of many stalled lanes within the limit on notes. */
 const HELD_MAX = 100_000;
 const EXCHANGE_TARGETS_MAX = 20_000;
-/** An older leader that took over would send no further copies. */
-const EXCHANGE_TARGETS_BELOW_LEVEL_4 = 1000;
 const DAMAGE_RETRY_MS = 250;
 /** Stands for all temporary queues among the targets of a message. */
 const TEMPORARY: PartitionRef = { topicId: 'temporary', partition: 0 };
@@ -135,7 +131,7 @@ export class Forwarder implements LaneOwner {
 
   giveBack(offsets: readonly number[], target: PartitionRef): void {
     for (const offset of offsets) {
-      this.#owe(offset);
+      this.#held.delete(offset);
       if (this.#fanOuts.has(offset)) this.#fanOuts.leaveLane(offset, target);
       else this.#intake.park(offset, { lanes: [target], copied: false, refused: false });
     }
@@ -149,12 +145,6 @@ export class Forwarder implements LaneOwner {
   onProgress(recovered: boolean): void {
     if (this.#fanOuts.unblock() || recovered) this.#intake.retry();
     this.#wake();
-  }
-
-  /** A lane did not keep the message, so it has to be read again. */
-  #owe(offset: number): void {
-    this.#held.delete(offset);
-    if (!mayPark(this.context.image())) this.#intake.postpone(offset);
   }
 
   #warn(line: string, offset: number, reason: string): void {
@@ -320,10 +310,8 @@ export class Forwarder implements LaneOwner {
     const targets = this.#targetsOf(message, route, parked);
     if (!this.#isFanOut(offset)) {
       if (targets.length === 0) return this.#unroutable(offset, route);
-      const most =
-        this.context.image().featureLevel >= FeatureLevel.V4 ? EXCHANGE_TARGETS_MAX : EXCHANGE_TARGETS_BELOW_LEVEL_4;
-      if (targets.filter((target) => target !== TEMPORARY).length > most)
-        return this.#bury([offset], `it matches more than ${most} queues`);
+      if (targets.filter((target) => target !== TEMPORARY).length > EXCHANGE_TARGETS_MAX)
+        return this.#bury([offset], `it matches more than ${EXCHANGE_TARGETS_MAX} queues`);
     }
     const fresh = this.#fanOuts.begin(offset, targets.slice(0, EXCHANGE_TARGETS_MAX + 1), parked);
     if (fresh === null) return this.#intake.postpone(offset);
@@ -336,7 +324,7 @@ export class Forwarder implements LaneOwner {
       } else if (this.#accepts(target, parked)) {
         this.#fanOuts.enterLane(offset, target);
         this.#lane(target).add(this.#outgoing(message, target, route, copy));
-      } else this.#owe(offset);
+      } else this.#held.delete(offset);
     }
     this.#review([offset]);
   }
@@ -405,8 +393,7 @@ export class Forwarder implements LaneOwner {
   }
 
   #carried(message: PeekedMessage): readonly RecordHeader[] {
-    const hasJobIds = this.context.image().featureLevel >= FeatureLevel.V4;
-    return forwardedHeaders(this.#source(), message, this.context.clock.wallNow(), hasJobIds);
+    return forwardedHeaders(this.#source(), message, this.context.clock.wallNow());
   }
 
   #lane(target: PartitionRef): Lane {

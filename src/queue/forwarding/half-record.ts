@@ -13,7 +13,7 @@ const PREFIX = '.';
 export interface HalfMessage {
   readonly topic: string;
   readonly partition: number | null;
-  /** From feature level 4: the topic's id, and a metadata clock at which it existed. */
+  /** The topic's id, and a metadata clock at which it existed. Null if a stored record has none. */
   readonly instance: { readonly id: string; readonly clock: number } | null;
   readonly headers: readonly RecordHeader[];
 }

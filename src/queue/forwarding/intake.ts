@@ -1,15 +1,14 @@
 /**
  * Decides which forwarding messages of a subscription are read next, and remembers those that have to wait.
  *
- * A message that waits for a lane or a route is parked in a backlog. If it cannot be (below feature level 3, or while its topic is
- * pending), it is postponed: it stays in line, and the line is read again when the obstacle is gone.
+ * A message that waits for a lane or a route is parked in a backlog. If it cannot be, as while its topic is pending, it is
+ * postponed: it stays in line, and the line is read again when the obstacle is gone.
  */
 import { millis } from '../../../raft/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Subscription } from '../engine/index.ts';
 import { Backlogs, NO_ROUTE } from './backlogs.ts';
 import type { Owed } from './backlogs.ts';
-import { mayPark } from './context.ts';
 import type { ForwardingContext } from './context.ts';
 
 export const PAGE_MESSAGES = 1000;
@@ -48,7 +47,7 @@ export class Intake {
 
   /** Returns false if the message had to be postponed instead. */
   park(offset: number, owed: Owed): boolean {
-    if (mayPark(this.#context.image()) && this.backlogs.park(offset, owed)) return true;
+    if (this.backlogs.park(offset, owed)) return true;
     this.#unparked += 1;
     this.postpone(offset);
     this.#watchMetadata();
@@ -87,11 +86,10 @@ export class Intake {
     this.#context.clock.setTimer(millis(CHECK_MS), () => {
       if (this.#subscription.closed) return;
       const image = this.#context.image();
-      const mayHelp = (this.#unrouted > 0 && image !== seen) || (this.#unparked > 0 && mayPark(image));
+      const mayHelp = (this.#unrouted > 0 && image !== seen) || this.#unparked > 0;
       const isDue = mayHelp && waitedMs >= Math.min(this.#unrouted + this.#unparked, RETRY_MS_MAX);
       const isWaiting = this.#unrouted > 0 || this.#hasPostponed;
-      if (isWaiting && !isDue && image.featureLevel === seen.featureLevel)
-        return this.#checkLater(seen, waitedMs + CHECK_MS);
+      if (isWaiting && !isDue) return this.#checkLater(seen, waitedMs + CHECK_MS);
       this.#isWatching = false;
       this.#unparked = 0;
       this.#unrouted = 0;

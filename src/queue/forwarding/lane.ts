@@ -15,7 +15,7 @@ import { sleep } from '../../platform/ports/index.ts';
 import { messageBytes } from '../engine/index.ts';
 import type { Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
-import { mayPark, wasDeleted } from './context.ts';
+import { wasDeleted } from './context.ts';
 import type { AppendRequest, AppendResponse, SourceContext } from './context.ts';
 import { encodeIntent, intentKey } from './intent.ts';
 import type { Intent } from './intent.ts';
@@ -267,7 +267,7 @@ export class Lane {
       batch,
       hasKeylessRecord: messages.some(({ record }) => record.key === null),
       checkedBytes: checkedBytes(messages),
-      maySplit: mayPark(context.image()),
+      maySplit: true,
     };
     const result = await context.append(
       target,

@@ -98,10 +98,10 @@ export class ForwardTarget {
   }
 
   /** A batch is appended whole, so its source has to send a smaller one if only a part fits. */
-  #refuseLength(partition: Partition, { batch, maySplit }: AppendRequest): Refused | null {
+  #refuseLength(partition: Partition, { batch }: AppendRequest): Refused | null {
     const { recordCount } = readBatchHeader(batch);
     const leader = this.#context.engine.leader(partition);
-    if (maySplit !== true || recordCount === 1 || leader?.isFull(recordCount, batch.length) !== true) return null;
+    if (recordCount === 1 || leader?.isFull(recordCount, batch.length) !== true) return null;
     let room = 0;
     while (room + 1 < recordCount && !leader.isFull(room + 1, ((room + 1) * batch.length) / recordCount)) room += 1;
     return { kind: 'refused', reason: FULL.message, room };

@@ -4,7 +4,6 @@
  * The leader filters, so only matches cross the network. A call examines a bounded number of messages and returns a cursor.
  */
 import { readDeadLetter } from '../../message/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type { Subscription } from '../engine/index.ts';
 import { LEADERSHIP_LOST, notWithin, ok, payloadBytes, peekOffsets, withSubscription } from '../service/index.ts';
@@ -143,7 +142,6 @@ export const browse: Operation<BrowseOptions, BrowsedPage, Browser> = {
   permission: { ...READ, withoutVhostGrants: true },
   allowsInternal: true,
   check: (_call, { max }) => notWithin('max', max, 1, SCAN_MESSAGES),
-  level: { min: FeatureLevel.V3, needs: 'browsing a queue needs' },
   service: Browser,
   run: (call, options, browser) => browser.page(call, options),
   audit: null,

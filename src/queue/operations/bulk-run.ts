@@ -4,7 +4,6 @@
  * The first step only fixes the end of each partition, and returns it in a cursor. Any step can be repeated on any node: it
  * touches nothing beyond those ends, and the leaders remember what it has counted.
  */
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { BulkAction, BulkPosition } from '../engine/index.ts';
 import { mapResult, ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
@@ -51,15 +50,10 @@ const NUMBER = /^\d{1,15}$/;
 
 export const isCursor = (value: unknown): boolean => value === undefined || typeof value === 'string';
 
-export const isRunId = (value: unknown): boolean => typeof value === 'string' && /^[\w-]{12}$/.test(value);
+export const isRunId = (value: unknown): value is string => typeof value === 'string' && /^[\w-]{12}$/.test(value);
 
 export function newRunId({ random }: OperationContext): string {
   return Buffer.from(random.bytes(9)).toString('base64url');
-}
-
-/** Older leaders serve only whole purges and kicks. */
-export function hasBulkSteps({ image }: OperationContext): boolean {
-  return image().featureLevel >= FeatureLevel.V6;
 }
 
 function encodeCursor({ topic }: Call, { action }: BulkPlan, { run, total, done, parts }: BulkRun): string {
@@ -142,5 +136,3 @@ export async function bulkRun(call: Call, plan: BulkPlan): Promise<Result<number
   while (current.kind === 'ok' && current.value.parts.length > 0) current = await advance(call, plan, current.value);
   return mapResult(current, ({ done }) => done);
 }
-
-export const finishedRun = (count: number): BulkProgress => ({ count, total: count, cursor: null });

@@ -2,7 +2,6 @@
 import { integerOf, queueMode, topicConfig } from '../../cluster/metadata/index.ts';
 import { DEFAULT_DEDUPE_WINDOW_MS, HEADER_LIMITS } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { IDS_MAX } from '../engine/dedupe/index.ts';
 import type {
   Deduplicator,
@@ -141,7 +140,6 @@ export const duplicates: Operation<SentRange, KnownDuplicates, Deduplication> = 
       notWithin('offset', offset, 0, Number.MAX_SAFE_INTEGER - RANGE_MAX) ?? notWithin('count', count, 1, RANGE_MAX)
     );
   },
-  level: { min: FeatureLevel.V3, needs: 'deduplication needs' },
   service: Deduplication,
   run: ({ topic }, range, service) => service.duplicates(topic.id, range),
   audit: null,
@@ -156,7 +154,6 @@ export const isDuplicate: Operation<{ readonly dedupeId: string; readonly isJobI
     if (/\p{Surrogate}/u.test(dedupeId)) return queueError('invalid', 'a deduplication id must be well-formed text');
     return notWithin('the byte length of a deduplication id', Buffer.byteLength(dedupeId), 1, HEADER_LIMITS.keyBytes);
   },
-  level: { min: FeatureLevel.V5, needs: 'looking up a deduplication id needs' },
   service: Deduplication,
   run: ({ topic }, { dedupeId, isJobId }, service) =>
     isJobId ? service.isHeld(topic.id, dedupeId) : service.isUsed(topic.id, dedupeId),
@@ -174,7 +171,6 @@ export const findJob: Operation<{ readonly jobId: string }, MessageId | null, De
     if (/\p{Surrogate}/u.test(jobId)) return queueError('invalid', 'a job id must be well-formed text');
     return notWithin('the byte length of a job id', Buffer.byteLength(jobId), 1, HEADER_LIMITS.keyBytes);
   },
-  level: { min: FeatureLevel.V4, needs: 'job ids need' },
   service: Deduplication,
   run: ({ topic }, { jobId }, service) => service.findJob(topic.id, jobId),
   audit: null,

@@ -1,5 +1,4 @@
 /** The state, errors, progress and result of messages of one partition, finished or not. */
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { JobQuery } from '../engine/index.ts';
 import { outOfRange, REQUEST_TIMEOUT_MS } from '../service/index.ts';
 import type { Jobs } from '../service/index.ts';
@@ -12,7 +11,6 @@ export const jobs: Operation<JobQuery & { readonly partition: number }, Jobs> = 
   allowsInternal: true,
   check: (_call, { offsets }) =>
     offsets.map((offset) => outOfRange({ offset })).find((error) => error !== null) ?? null,
-  level: { min: FeatureLevel.V3, needs: 'looking up jobs and their results needs' },
   run: (call, { partition, ...query }) =>
     call.context.queues.calls.jobs(
       partitionOf(call, partition),

@@ -1,10 +1,10 @@
 /** Makes one buried or delayed message ready, or up to `max` of a state, and returns their number. */
-import { mapResult, ok, outOfRange } from '../service/index.ts';
-import type { MessageId, Result } from '../service/index.ts';
-import { bulkRun, bulkStep, finishedRun, hasBulkSteps, isCursor } from './bulk-run.ts';
+import { outOfRange } from '../service/index.ts';
+import type { MessageId } from '../service/index.ts';
+import { bulkRun, bulkStep, isCursor } from './bulk-run.ts';
 import type { BulkProgress } from './bulk-run.ts';
 import { READ } from './operation.ts';
-import type { Call, Operation } from './operation.ts';
+import type { Operation } from './operation.ts';
 import { partitionOf } from './partitions.ts';
 
 export interface KickOptions {
@@ -14,18 +14,6 @@ export interface KickOptions {
 
 const PERMISSION = { ...READ, withoutVhostGrants: true } as const;
 
-async function kickAll(call: Call, { state, max }: KickOptions): Promise<Result<number>> {
-  if (hasBulkSteps(call.context)) return bulkRun(call, { action: state, max });
-  const [{ topic, group }, { calls }] = [call, call.context.queues];
-  let kicked = 0;
-  for (const { index } of topic.partitions) {
-    const result = await calls.kick(partitionOf(call, index), { group, state, max: max - kicked });
-    if (result.kind === 'error') return result;
-    kicked += result.value;
-  }
-  return ok(kicked);
-}
-
 export const kick: Operation<MessageId | KickOptions, number> = {
   permission: PERMISSION,
   allowsInternal: true,
@@ -33,11 +21,11 @@ export const kick: Operation<MessageId | KickOptions, number> = {
   run: (call, which) =>
     'offset' in which
       ? call.context.queues.calls.kick(partitionOf(call, which.partition), { group: call.group, offset: which.offset })
-      : kickAll(call, which),
+      : bulkRun(call, { action: which.state, max: which.max }),
   audit: { change: (_which, kicked) => (kicked === 0 ? null : `kick ${kicked ?? 'the'} messages of`), isRoutine: true },
 };
 
-/** Repeat it with the returned cursor. Below feature level 6, the first step does everything. */
+/** Repeat it with the returned cursor. */
 export const kickStep: Operation<KickOptions & { readonly cursor?: string | undefined }, BulkProgress> = {
   fields: {
     state: (state) => state === 'buried' || state === 'delayed',
@@ -46,10 +34,7 @@ export const kickStep: Operation<KickOptions & { readonly cursor?: string | unde
   },
   permission: PERMISSION,
   allowsInternal: true,
-  run: async (call, { state, max, cursor }) =>
-    hasBulkSteps(call.context)
-      ? bulkStep(call, { action: state, max }, cursor)
-      : mapResult(await kickAll(call, { state, max }), finishedRun),
+  run: (call, { state, max, cursor }) => bulkStep(call, { action: state, max }, cursor),
   audit: {
     change: (_input, done) => (done?.count === 0 ? null : `kick ${done?.count ?? 'the'} messages of`),
     isRoutine: true,

@@ -60,8 +60,6 @@ export interface Operation<Input, Output, Service = undefined> {
   readonly allowsInternal?: true;
   /** Refuses a bad input or an unsuitable topic. */
   check?(call: Call, input: Input): QueueError | null;
-  /** `needs` starts the error message. */
-  readonly level?: { readonly min: number; readonly needs: string; when?(input: Input): boolean };
   readonly service?: ServiceClass<Service>;
   run(call: Call, input: Input, service: Service): Promise<Result<Output>>;
   /** Null: it only reads. */

@@ -2,21 +2,20 @@
  * Redrive: forwards dead letters back to their origin.
  *
  * The leader lists candidates, the caller's node authorizes their origins, and the leader then marks them by offset. Marking is
- * idempotent, so a retried call moves no further messages. From feature level 6, the leader also remembers the result of each run's
- * last step, for a client that repeats it. Below feature level 3, a Kafka producer can forge an origin.
+ * idempotent, so a retried call moves no further messages. The leader also remembers the result of each run's last step, for a
+ * client that repeats it.
  */
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, errorGroupKey, filterHeaders, readDeadLetter } from '../../message/index.ts';
 import type { ErrorText } from '../../message/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { hasFields, isCount } from '../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import { notedProgress, noteProgress, QUEUE_GROUP } from '../engine/index.ts';
 import type { Subscription } from '../engine/index.ts';
 import { clientTopic, denied, LEADERSHIP_LOST, mapResult, notWithin, ok, queueError } from '../service/index.ts';
-import type { LeaderCall, MessageId, PartitionRef, QueueError, Result } from '../service/index.ts';
-import { hasBulkSteps, newRunId } from './bulk-run.ts';
+import type { LeaderCall, MessageId, QueueError, Result } from '../service/index.ts';
+import { newRunId } from './bulk-run.ts';
 import type { Call, Operation, OperationContext } from './operation.ts';
 
 export interface RedriveOptions {
@@ -61,7 +60,6 @@ interface ListRequest {
   readonly max: number;
   readonly offsets: readonly number[] | null;
   readonly filter: string;
-  /** From feature level 4: an older leader would ignore it. */
   readonly errorKey?: string;
 }
 
@@ -111,12 +109,6 @@ async function list(subscription: Subscription, request: ListRequest): Promise<P
   return { candidates, next: isAll ? null : last + 1 };
 }
 
-/** Returns how many were held by a consumer. The others are on their way, because of this call or an earlier one. */
-async function mark(subscription: Subscription, offsets: readonly number[]): Promise<number | null> {
-  const free = offsets.filter((offset) => subscription.info(offset)?.state !== 'acquired');
-  return (await subscription.forward(free, 'redrive')) && offsets.length - free.length;
-}
-
 async function markOnce(subscription: Subscription, request: MarkRequest): Promise<Marked | null> {
   const { run, number, offsets, from, end } = request;
   const [noted = -1, ...earlier] = notedProgress(subscription, run) ?? [];
@@ -139,18 +131,18 @@ async function markOnce(subscription: Subscription, request: MarkRequest): Promi
 }
 
 function decodeCursor(cursor: string, topic: Call['topic']): Result<readonly Range[]> {
-  const [text = '', topicId = topic.id] = cursor.split('@', 2);
-  if (topicId !== topic.id) return queueError('conflict', `${topic.name} was deleted and created again meanwhile`);
+  const [text = '', topicId] = cursor.split('@', 2);
   const ranges = text.split(',').map((range) => /^(\d{1,9}):(\d{1,15})-(\d{1,15})$/.exec(range));
-  if (ranges.includes(null)) return queueError('invalid', 'cursor must be the one that the previous call returned');
+  if (topicId === undefined || ranges.includes(null))
+    return queueError('invalid', 'cursor must be the one that the previous call returned');
+  if (topicId !== topic.id) return queueError('conflict', `${topic.name} was deleted and created again meanwhile`);
   return ok(ranges.map((match) => [Number(match?.[1]), Number(match?.[2]), Number(match?.[3])]));
 }
 
-/** @param topicId null below feature level 8, because any node must be able to read the cursor */
-function encodeCursor(ranges: readonly Range[], topicId: string | null): string | null {
+function encodeCursor(ranges: readonly Range[], topicId: string): string | null {
   if (ranges.length === 0) return null;
   const text = ranges.map(([partition, from, end]) => `${partition}:${from}-${end}`).join(',');
-  return topicId === null ? text : `${text}@${topicId}`;
+  return `${text}@${topicId}`;
 }
 
 function invalidOptions({ max, ids = [], filter = '', step }: RedriveOptions): QueueError | null {
@@ -173,7 +165,6 @@ export class Redrive {
   readonly #context: OperationContext;
   readonly #end: LeaderCall<null, number>;
   readonly #list: LeaderCall<ListRequest, Page>;
-  readonly #mark: LeaderCall<readonly number[], number>;
   readonly #markOnce: LeaderCall<MarkRequest, Marked>;
 
   constructor(context: OperationContext) {
@@ -194,7 +185,6 @@ export class Redrive {
       );
     this.#end = define('redrive-end', ({ partition }) => Promise.resolve(partition.highWatermark));
     this.#list = define('redrive-list', list);
-    this.#mark = define('redrive-mark', mark);
     this.#markOnce = define('redrive-mark-once', markOnce, isMarkRequest);
   }
 
@@ -205,7 +195,6 @@ export class Redrive {
     const ranges =
       options.cursor === undefined ? await this.#ranges(topicId, wanted) : decodeCursor(options.cursor, topic);
     if (ranges.kind === 'error') return ranges;
-    const named = this.#context.image().featureLevel >= FeatureLevel.V8 ? topicId : null;
     const [range, ...rest] = ranges.value;
     if (range === undefined) return ok({ redriven: 0, skipped: 0, cursor: null });
     const [partition, from, end] = range;
@@ -228,11 +217,11 @@ export class Redrive {
     if (movable.kind === 'error') return movable;
     const step = options.step ?? { run: newRunId(this.#context), number: 0 };
     const left = { skipped: candidates.length - movable.value.length, from: next ?? end, end };
-    const marked = await this.#start({ topicId, partition }, { ...step, ...left, offsets: movable.value });
+    const marked = await this.#markOnce({ topicId, partition }, { ...step, ...left, offsets: movable.value });
     return mapResult(marked, ([redriven, skipped, ...unread]) => ({
       redriven,
       skipped,
-      cursor: encodeCursor(unread[0] >= unread[1] ? rest : [[partition, ...unread], ...rest], named),
+      cursor: encodeCursor(unread[0] >= unread[1] ? rest : [[partition, ...unread], ...rest], topicId),
     }));
   }
 
@@ -256,13 +245,6 @@ export class Redrive {
     }
     return ok(offsets);
   }
-
-  async #start(queue: PartitionRef, request: MarkRequest): Promise<Result<Marked>> {
-    if (hasBulkSteps(this.#context)) return this.#markOnce(queue, request);
-    const { offsets, skipped, from, end } = request;
-    const held = offsets.length === 0 ? ok(0) : await this.#mark(queue, offsets);
-    return mapResult(held, (count): Marked => [offsets.length - count, skipped + count, from, end]);
-  }
 }
 
 /** One call examines at most 1,000 messages: repeat it with the returned cursor. It also needs WRITE on each origin. */
@@ -273,7 +255,6 @@ export const redrive: Operation<RedriveOptions, RedriveProgress, Redrive> = {
     (queueMode(topic) === 'queue'
       ? null
       : queueError('conflict', `topic ${topic.name} is not a queue, so it cannot be redriven`)),
-  level: { min: FeatureLevel.V4, needs: 'a redrive by error needs', when: ({ error }) => error !== undefined },
   service: Redrive,
   run: (call, options, service) => service.step(call, options),
   audit: {

@@ -1,5 +1,4 @@
 /** The unfinished messages that have come back from their consumers most often, in all partitions. */
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
 import type { ReturningMessage } from '../engine/index.ts';
 import { mapResult, notWithin, ok } from '../service/index.ts';
@@ -12,7 +11,6 @@ export const returning: Operation<{ readonly max: number }, readonly (ReturningM
   permission: { topic: 'describe', group: 'describe' },
   allowsInternal: true,
   check: (_call, { max }) => notWithin('max', max, 1, 1000),
-  level: { min: FeatureLevel.V7, needs: 'listing the returning messages of a queue needs' },
   async run(call, { max }) {
     const { context, group, topic } = call;
     const missing: QueueError[] = [];

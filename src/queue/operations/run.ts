@@ -1,4 +1,4 @@
-/** Runs an operation by the same rules for every port: permission, fencing, the topic, its own check, the feature level, audit. */
+/** Runs an operation by the same rules for every port: permission, fencing, the topic, its own check, audit. */
 import type { Topic } from '../../cluster/metadata/index.ts';
 import type { Serving } from '../../cluster/serving/index.ts';
 import { ANONYMOUS, operationOf } from '../../security/index.ts';
@@ -52,11 +52,6 @@ function topicOf({ image }: OperationContext, { operation, topic: name, group }:
   return topic.kind === 'ok' && takesGroup ? (wrongMode(topic.value, group) ?? topic) : topic;
 }
 
-function belowLevel({ image }: OperationContext, { operation: { level }, input }: Invocation): QueueError | null {
-  if (level === undefined || image().featureLevel >= level.min || level.when?.(input) === false) return null;
-  return queueError('unsupported', `${level.needs} feature level ${level.min}: run \`flotilla cluster upgrade\``);
-}
-
 /** A failure is recorded too, because some partitions may have applied the change. A denial has its own line. */
 function record(client: Client, audit: Audit<unknown, unknown>, invocation: Invocation, result: Result<unknown>): void {
   const [{ caller, request, security }, { topic, group, input }] = [client, invocation];
@@ -87,7 +82,7 @@ export async function runOperation(
   const topic = refusal ?? topicOf(context, invocation);
   if (topic.kind === 'error') return topic.code === 'not-found' ? (client?.serving.absenceRefusal ?? topic) : topic;
   const call: Call = { context, topic: topic.value, group, access };
-  const invalid = operation.check?.(call, input) ?? belowLevel(context, invocation);
+  const invalid = operation.check?.(call, input) ?? null;
   if (invalid !== null) return invalid;
   const result = await operation.run(call, input, service);
   if (client !== null && operation.audit !== null) record(client, operation.audit, invocation, result);

@@ -1,6 +1,5 @@
 /** Lists, creates, configures and deletes the subscriptions of a topic. */
 import { queueMode, subscriptionConfigs, subscriptionsOf } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { permittedSubscriptionConfigs } from '../../security/index.ts';
 import { mapResult, ok, overlongGroup, queueError, registerSubscription } from '../service/index.ts';
 import type { StartPosition } from '../service/index.ts';
@@ -31,17 +30,11 @@ export const groups: Operation<undefined, readonly string[]> = {
   audit: null,
 };
 
-/** Below feature level 3, the metadata lists no subscriptions, so the outcome is always `created`. */
 export const subscribe: Operation<Subscribe, keyof typeof CHANGES> = {
   permission: READ,
   requiresGroup: true,
   allowsInternal: true,
   check: ({ group }) => overlongGroup(group),
-  level: {
-    min: FeatureLevel.V3,
-    needs: 'the configs of a subscription need',
-    when: ({ configs = {} }) => Object.keys(configs).length > 0,
-  },
   async run({ context, topic, group, access }, { start, mustExist = false, configs = {} }) {
     const [image, { calls }] = [context.image(), context.queues];
     if (mustExist) {
@@ -50,8 +43,6 @@ export const subscribe: Operation<Subscribe, keyof typeof CHANGES> = {
       if (!existing.value.flat().includes(group))
         return queueError('not-found', `group ${group} has no subscription to topic ${topic.name}`);
     }
-    if (image.featureLevel < FeatureLevel.V3)
-      return mapResult(await onPartitions({ topic }, (to) => calls.stats(to, { group, start })), () => 'created');
     const permitted = access === null ? configs : permittedSubscriptionConfigs(access, image, topic, group, configs);
     if (typeof permitted === 'string') return queueError('denied', permitted);
     const registered = await registerSubscription(context, topic, group, start, permitted);

@@ -3,7 +3,7 @@
  *
  * To add an operation:
  * 1. Write an `Operation` in this folder and list it here. `purge.ts` is a short example, and `browse.ts` defines its own call to the
- *    leaders. A new call needs a `level`, because older nodes do not serve it.
+ *    leaders. Refuse a new call in `check` below the unreleased feature level, because the last release does not serve it.
  * 2. Give it `fields`. Kafka's port then serves it through `QueueOperation`, which the client sends with `queueOperation()`.
  *    Add no request of its own.
  * 3. Add an endpoint in src/protocols/http/api/endpoints that has `requires: forOperation(name)` and calls `operate()`.

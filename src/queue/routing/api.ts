@@ -35,7 +35,7 @@ export interface RoutingService {
   deadLetterTargets(topic: string): readonly string[] | null;
   /** Call before listing queues or bindings: nodes add and remove reply queues late. A node gets 1 s to respond. */
   syncTable(): Promise<void>;
-  /** In the same order; null for a queue that is gone. `unavailable` if any is unknown. Needs feature level 3. Not authorized. */
+  /** In the same order; null for a queue that is gone. `unavailable` if any is unknown. Not authorized. */
   statistics(queues: readonly RoutedQueueInfo[]): Promise<RoutingResult<readonly (QueueStatistics | null)[]>>;
   /** The holder name of each partition's single active consumer. Null if the queue serves all its consumers. Not authorized. */
   activeHolders(topic: string): Promise<RoutingResult<readonly string[] | null>>;
@@ -133,7 +133,7 @@ export interface Session {
    * After an error, the consumers still hold their deliveries.
    */
   commit(transaction: RoutedTransaction): Promise<CommitResult<readonly ('routed' | 'unroutable')[]>>;
-  /** Whether `commit` would publish and then settle instead: below feature level 4, or without a coordinator. */
+  /** Whether `commit` would publish and then settle instead, for lack of a coordinator. */
   splits(transaction: RoutedTransaction): boolean;
   /** The error that `publish` would give for this exchange now, if any. For transactions, and to close a channel without delay. */
   checkPublish(exchange: string, routingKey: string): RoutingError | null;

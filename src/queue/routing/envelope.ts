@@ -1,6 +1,6 @@
 /**
  * The `routing.*` record headers: how a message reached its queue, and where it was dead-lettered before.
- * Below feature level 3, a Kafka producer can write anything into them, so a malformed one counts as absent.
+ * Stored ones may have come from a Kafka producer, so a malformed one counts as absent.
  */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { headerText } from '../../message/index.ts';

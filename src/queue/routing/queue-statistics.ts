@@ -4,7 +4,6 @@ import { eachRow, inSlices, mapRows, Scheduler } from '../../../storage/index.ts
 import { homeInstance, isReachable } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { isStreamTopic } from '../../cluster/metadata/routing/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { ok, queueError } from '../service/index.ts';
@@ -29,10 +28,6 @@ const BATCH_TARGETS = 500;
 /** For one batch, and for a failover to end. */
 const TIMEOUT_MS = 3000;
 const RETRY_MS = 100;
-const NEEDS_UPGRADE = queueError(
-  'unavailable',
-  `queue statistics need feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``,
-);
 
 export function serveStatistics({ context, keepers, streams, temporaries }: NodeParts): void {
   const read = async (target: Target): Promise<QueueStatistics | null> => {
@@ -102,7 +97,6 @@ export async function readStatistics(
   queues: readonly RoutedQueueInfo[],
 ): Promise<Result<readonly (QueueStatistics | null)[]>> {
   const { clock } = parts.context.ports;
-  if (queues.length > 0 && parts.context.image().featureLevel < FeatureLevel.V3) return NEEDS_UPGRADE;
   const deadline = clock.now() + TIMEOUT_MS;
   const results = queues.map((): QueueStatistics | null => null);
   let failed = await readOnce(parts, queues, queues.keys(), results);

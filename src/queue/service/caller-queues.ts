@@ -3,8 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Random } from '../../../raft/index.ts';
 import { isHalfTopic, QUEUE_MODE, queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
-import { compileSqlFilter, selectorBytesMax, withoutAsserted } from '../../message/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { compileSqlFilter, FILTER_LIMITS, withoutAsserted } from '../../message/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
 import type { Action, RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
@@ -23,7 +22,6 @@ import type { Publisher } from './publisher.ts';
 import { createQueue } from './queue-admin.ts';
 import type { AdminContext } from './idempotent-command.ts';
 import type * as api from './queue-service.ts';
-import { NEEDS_UPGRADE } from './relay/router.ts';
 import { mapResult, ok, queueError } from './result.ts';
 import type { QueueError, Result } from './result.ts';
 import { findTopic, wrongMode } from './topics.ts';
@@ -37,16 +35,6 @@ export interface ServiceParts extends AdminContext, ConsumerContext {
   /** Records an administrative change in the audit log. */
   readonly audit?: (change: string) => void;
 }
-
-const NO_TRANSACTIONS = queueError(
-  'unsupported',
-  'queue transactions need feature level 4: run `flotilla cluster upgrade`',
-);
-const NO_POSITIONS = queueError(
-  'unsupported',
-  "a consumer's position in a transaction needs feature level 7: run `flotilla cluster upgrade`",
-);
-const NO_IDENTITIES = queueError('unsupported', 'a commit with an identity needs feature level 5');
 
 const infoOf = ({ name, id, partitions, configs }: Topic): api.QueueInfo => ({
   topic: name,
@@ -77,7 +65,6 @@ export class CallerQueues implements api.Queues {
     const configs = new Map(Object.entries({ ...declaration.configs, [QUEUE_MODE]: 'queue' }));
     const denial = this.#access && deniedForwarding(this.#access, image, { type: 'topic', name, configs });
     if (denial !== null) return queueError('denied', denial);
-    if (image.featureLevel < FeatureLevel.V2) return NEEDS_UPGRADE;
     const created = await createQueue(this.#parts, name, declaration);
     if (created.kind === 'error') return created;
     if (created.value) this.#parts.audit?.(`create queue ${name}`);
@@ -120,7 +107,7 @@ export class CallerQueues implements api.Queues {
   consume(options: api.ConsumerOptions): Result<api.Consumer> {
     const invalid = outOfRange({ lockMs: options.lockMs }) ?? options.authorize?.() ?? null;
     if (invalid !== null) return invalid;
-    const selector = compileSqlFilter(options.selector ?? '', selectorBytesMax(this.#parts.image().featureLevel));
+    const selector = compileSqlFilter(options.selector ?? '', FILTER_LIMITS.selectorBytes);
     if (selector.kind === 'invalid') return queueError('invalid', `selector: ${selector.reason}`);
     const consumer = new NodeConsumer(this.#parts, options, (source) =>
       this.#deliverable(this.#source(source, 'read')),
@@ -179,9 +166,7 @@ export class CallerQueues implements api.Queues {
     identity,
     positions = [],
   }: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
-    const { committer, image } = this.#parts;
-    if (image().featureLevel < FeatureLevel.V4) return aborted(NO_TRANSACTIONS);
-    if (identity !== undefined && image().featureLevel < FeatureLevel.V5) return aborted(NO_IDENTITIES);
+    const { committer } = this.#parts;
     const plan = committer.plan();
     const places: (readonly [PlannedBatch, number])[] = [];
     for (const send of sends) {
@@ -209,9 +194,8 @@ export class CallerQueues implements api.Queues {
   }
 
   #planPosition(plan: CommitPlan, position: GroupPosition): QueueError | null {
-    const { committer, image } = this.#parts;
+    const { committer } = this.#parts;
     const { group, topic, generation, offset } = position;
-    if (image().featureLevel < FeatureLevel.V7) return NO_POSITIONS;
     if (group === '' || generation < 0 || offset < 0)
       return queueError('invalid', 'a position needs a group, the generation of its member and an offset');
     const refusal =

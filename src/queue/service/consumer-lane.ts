@@ -1,7 +1,7 @@
 /** One partition of a consumer, on the consumer's node: what it holds there, and what it has asked the leader for. */
 import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
-import { among, endingsOfClose, IDLE_STATUS, showsFailure } from '../engine/index.ts';
+import { among, IDLE_STATUS } from '../engine/index.ts';
 import type * as engine from '../engine/index.ts';
 import type { Enlistment } from './commit/types.ts';
 import { CONSUME } from './leader-consume.ts';
@@ -276,18 +276,15 @@ export class ConsumerLane implements SettlementOwner {
 
   #sendClose(release: boolean): void {
     const [held, settling] = [this.#locked(), [...[...this.settling].flat(), ...this.#unsettled]];
-    const seen = [...held, ...settling].map(({ offset }) => offset);
     const holdings = { held, settling, release, ...(release && this.#explain(among(held, settling, false))) };
-    this.#attachment.send({ kind: 'close', seen, release: release && this.settling.size === 0, holdings });
+    this.#attachment.send({ kind: 'close', holdings });
   }
 
   #explain(held: readonly engine.Receipt[]): Pick<Holdings, 'requeued' | 'closed'> {
     const report = this.closeReport;
     if (report === null) return {};
     if (report.by === 'broker') return { requeued: held };
-    const closed = progressOf(held, report, this.chargedMax);
-    const failed = endingsOfClose(closed, false).map((ending) => report.isShutdown !== true && showsFailure(ending));
-    return { requeued: held.filter((_each, at) => failed[at] !== true), closed };
+    return { closed: progressOf(held, report, this.chargedMax) };
   }
 
   #onReopened(): void {

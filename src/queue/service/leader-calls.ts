@@ -26,6 +26,7 @@ export type SettleRun = engine.SettleRun;
 
 export type Selection = { readonly offset: number } | { readonly state: MessageState; readonly max: number };
 
+type KickRequest = SubscriptionRef & { readonly offset: number };
 type BulkRef = SubscriptionRef & { readonly action: engine.BulkAction };
 type BulkStep = BulkRef & { readonly id: number; readonly run: string; readonly from: engine.BulkPosition };
 
@@ -54,16 +55,14 @@ export interface SubscriptionCalls {
   >;
   readonly unsubscribe: Call<string, boolean>;
   readonly stats: Call<SubscriptionRef, engine.SubscriptionStats>;
-  /** From feature level 7. */
   readonly returning: Call<SubscriptionRef, readonly engine.ReturningMessage[]>;
   readonly settle: Call<SubscriptionRef & { readonly runs: readonly SettleRun[] }, readonly engine.Outcome[]>;
   readonly cancel: Call<
     SubscriptionRef & { readonly offset: number; readonly states: readonly MessageState[] },
     readonly engine.Outcome[]
   >;
-  readonly kick: Call<SubscriptionRef & Selection, number>;
-  readonly purge: Call<SubscriptionRef, number>;
-  /** From feature level 6. `id` names the subscription. */
+  readonly kick: Call<KickRequest, number>;
+  /** `id` names the subscription. */
   readonly bulkBegin: Call<BulkRef, engine.BulkStart & { readonly id: number }>;
   /** `other`: the subscription has another id. */
   readonly bulkStep: Call<BulkStep, engine.BulkPosition | 'other'>;
@@ -135,9 +134,8 @@ async function settle(
   return outcomes.includes(null) ? null : outcomes.flatMap((run) => run ?? []);
 }
 
-async function kick(subscription: engine.Subscription, which: Selection): Promise<number | null> {
-  if ('state' in which) return subscription.kick(which.state === 'buried' ? 'buried' : 'delayed', which.max);
-  const outcomes = await subscription.kickOffsets([which.offset]);
+async function kick(subscription: engine.Subscription, { offset }: KickRequest): Promise<number | null> {
+  const outcomes = await subscription.kickOffsets([offset]);
   return outcomes && outcomes.filter((outcome) => outcome === 'ok').length;
 }
 
@@ -221,12 +219,7 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
       ({ runs }) => runs.every(({ settlement }) => settlement.kind === 'ack' && settlement.isUnawaited === true),
     ),
     cancel: onSubscription('cancel', (subscription, { offset, states }) => subscription.delete([offset], states)),
-    kick: onSubscription<SubscriptionRef & Selection, number>('kick', kick),
-    purge: onSubscription(
-      'purge',
-      (subscription) => subscription.purge(),
-      () => true,
-    ),
+    kick: onSubscription('kick', kick),
     bulkBegin: onSubscription(
       'bulk-begin',
       async ({ bulk, id }, { action }: BulkRef) => {

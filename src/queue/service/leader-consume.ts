@@ -31,7 +31,6 @@ const SMALL_BACKLOG_BYTES = 64 << 10;
 /** After a `take` that got nothing although a message is ready. */
 const ANNOUNCE_AGAIN = millis(1000);
 
-/** A node of an older release ignores the commands and the optional fields that it does not know, and sends none of them. */
 export interface ConsumeRequest
   extends
     SubscriptionRef,
@@ -60,7 +59,7 @@ export interface Holdings {
   /** Their settlements are under way. */
   readonly settling: readonly engine.Receipt[];
   readonly release: boolean;
-  /** Those of `held` that have not failed. With `closed`, it is only for leaders below release 0.6.0. */
+  /** If the broker has closed it: those of `held` that have not failed. */
   readonly requeued?: readonly engine.Receipt[] | undefined;
   /** If its client has closed it: those of `held` that are not settling, in the order of delivery. */
   readonly closed?: readonly engine.ClosedDelivery[] | undefined;
@@ -74,13 +73,7 @@ export type ConsumeCommand =
   | { readonly kind: 'acquire'; readonly offset: number }
   | { readonly kind: 'status'; readonly status: engine.ConsumerStatus }
   | { readonly kind: 'adopt'; readonly receipt: engine.Receipt }
-  /** `seen` and `release` are `holdings` as older releases know them: offsets without tokens. */
-  | {
-      readonly kind: 'close';
-      readonly seen: readonly number[];
-      readonly release: boolean;
-      readonly holdings?: Holdings;
-    };
+  | { readonly kind: 'close'; readonly holdings: Holdings };
 
 export interface RelayedDelivery extends Omit<Delivery, 'source'> {
   /** Set by the consumer's node, which then hands out this object. The leader keeps no reference to it. */
@@ -198,9 +191,7 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
       case 'acquire':
         return void this.#acquire(command.offset).catch(this.#stream.onThrow);
       case 'close':
-        return this.#leave(() =>
-          this.#close(command.holdings ?? this.#holdingsOf(new Set(command.seen), command.release)),
-        );
+        return this.#leave(() => this.#close(command.holdings));
     }
   }
 
@@ -243,10 +234,6 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
   #adopt(receipt: engine.Receipt): void {
     const lost = this.#consumer.adopt([receipt]);
     if (lost.length > 0) this.#stream.send({ kind: 'revoked', receipts: lost });
-  }
-
-  #holdingsOf(seen: ReadonlySet<number>, release: boolean): Holdings {
-    return { held: this.#consumer.held().filter(({ offset }) => seen.has(offset)), settling: [], release };
   }
 
   #close({ held, settling, release, requeued = [], closed }: Holdings): void {

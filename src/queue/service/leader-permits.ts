@@ -21,7 +21,7 @@ const isReport = hasFields({
   wanted: isCount,
 });
 
-/** Its events are grants. Limits need feature level 3, so every node knows it. */
+/** Its events are grants. */
 const PERMITS: LeaderMethod<PermitRequest, PermitReport, number> = {
   name: 'permits',
   isRequest: hasFields({ partition: isCount, term: isCount, logEnd: isCount }),

@@ -21,7 +21,7 @@ export type BatchOutcome =
       readonly error: QueueError;
       /** The indexes of those at fault; empty if it is the whole batch. */
       readonly records: readonly number[];
-      /** Set by a full queue. Older nodes neither send nor read this field and the next. */
+      /** Set by a full queue. */
       readonly fit?: BatchFit | null;
       /** No earlier attempt with this batch was appended either. */
       readonly isFinal?: boolean;

@@ -30,7 +30,7 @@ export interface MessageId {
 /** Proof of one acquisition. It is valid on every node. */
 export interface Receipt extends MessageId {
   readonly token: number;
-  /** Stored with its settlement: the result of an ack, the progress of a renewal, or an error. Needs feature level 3. */
+  /** Stored with its settlement: the result of an ack, the progress of a renewal, or an error. */
   readonly report?: Uint8Array | ErrorDetails | undefined;
 }
 
@@ -92,11 +92,11 @@ export type Settlement =
       readonly priority?: number;
       /** The consumer never saw it, so it was no attempt. */
       readonly uncounted?: boolean;
-      /** With `uncounted`: its handler had started, so it counts against a rate limit. A delay needs feature level 4. */
+      /** With `uncounted`: its handler had started, so it counts against a rate limit. */
       readonly wasStarted?: boolean;
-      /** False: it is redelivered, but does not count towards the delivery limit. Needs feature level 3. */
+      /** False: it is redelivered, but does not count towards the delivery limit. */
       readonly failed?: boolean;
-      /** The client has closed its consumer. The other fields are then only for leaders below release 0.6.0. */
+      /** The client has closed its consumer. This replaces the fields above. */
       readonly closed?: Progress;
       /** With `wasStarted`: its handler has ignored its worker's shutdown. `delayMs` is the time for the process to exit. */
       readonly isShutdown?: boolean;

@@ -7,7 +7,6 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { Phase } from '../../replication/rpc/index.ts';
 import type { EndOfTurn } from '../../replication/rpc/index.ts';
@@ -275,11 +274,6 @@ export class NodeConsumer implements Consumer, LaneOwner {
   }
 
   #closeLane(lane: ConsumerLane, release: boolean): void {
-    // A leader of an older release cannot tell settlements that are being retried from messages to release.
-    const mayBeOld = this.#context.router.context.image().featureLevel < FeatureLevel.V3;
-    if (release && mayBeOld && (!lane.isOpen || lane.settling.size > 0))
-      for (const [offset, token] of lane.held)
-        void this.#settle(lane, { offset, token }, { kind: 'release', delayMs: 0 });
     lane.close(release, CLOSED);
     this.#lanes.delete(lane);
   }
@@ -364,8 +358,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const group = source.group ?? QUEUE_GROUP;
     if (this.#options.transient !== true) this.#context.keep(topicId);
     const { mobility } = this.#options;
-    const isMobile = mobility !== undefined && this.#context.router.context.image().featureLevel >= FeatureLevel.V5;
-    const holder = (isMobile ? holderPrefix(mobility, lockMs) : '') + this.#context.newHolder();
+    const holder = (mobility === undefined ? '' : holderPrefix(mobility, lockMs)) + this.#context.newHolder();
     const request = {
       group,
       start,

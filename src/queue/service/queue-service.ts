@@ -80,7 +80,7 @@ export interface Queues {
   receive(source: Source, options: ReceiveOptions): Promise<Result<readonly Delivery[]>>;
   /** Resolves once committed. Calls of one turn share a request and a commit. Acking a finished message succeeds. */
   settle(source: Source, receipt: Receipt, settlement: Settlement): Promise<Result>;
-  /** Applies all sends and settlements or none, with the permissions of `publish` and `settle`. Needs feature level 4. */
+  /** Applies all sends and settlements or none, with the permissions of `publish` and `settle`. */
   commit(transaction: QueueTransaction): Promise<Committed<readonly MessageId[]>>;
   /** Committed records of any topic, without control records. */
   read(topic: string, partition: number, range: ReadOptions): Promise<Result<RecordRange>>;
@@ -117,12 +117,12 @@ export interface ConsumerOptions {
   readonly priority?: number | undefined;
   /**
    * With a single active consumer. `exempt`: gets messages beside the active one. `eager`: does not wait for a
-   * cancelled one's messages. `exclusive` (feature level 4): on any queue, only one such consumer gets messages.
+   * cancelled one's messages. `exclusive`: on any queue, only one such consumer gets messages.
    */
   readonly singleActive?: 'exempt' | 'eager' | 'exclusive' | undefined;
   /** With `queue.order=group`, a message that is scheduled or that its selector refuses does not hold back its group. */
   readonly looksAhead?: boolean | undefined;
-  /** An expired lock does not count towards the delivery limit. Needs feature level 3. */
+  /** An expired lock does not count towards the delivery limit. */
   readonly requeueOnExpiry?: boolean | undefined;
   /** An expired lock is a failure of its message, whatever else the consumer holds. */
   readonly failsOnExpiry?: boolean | undefined;

@@ -12,7 +12,7 @@ export type QueueErrorCode =
   | 'stale'
   /** A length limit, or the node's publish buffer, is exhausted. */
   | 'full'
-  /** The cluster's feature level is too low. */
+  /** A node does not serve the request, or the cluster's feature level is too low. */
   | 'unsupported'
   /** No leader responded in time. The operation may have been applied. */
   | 'unavailable';
@@ -21,9 +21,9 @@ export interface QueueError {
   readonly kind: 'error';
   readonly code: QueueErrorCode;
   readonly message: string;
-  /** With `full`: the queue's length limit refused the message, and no buffer. Older nodes do not send it. */
+  /** With `full`: the queue's length limit refused the message, and no buffer. */
   readonly isLengthLimit?: true;
-  /** With `full`: the target of a forwarded batch has no disk space for it. Older nodes do not send it. */
+  /** With `full`: the target of a forwarded batch has no disk space for it. */
   readonly isDiskFull?: true;
   /** With `denied`: the permission of the operation that the caller lacks. */
   readonly lacks?: { readonly operation: string; readonly type: 'topic' | 'group' };

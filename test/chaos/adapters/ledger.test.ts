@@ -153,18 +153,8 @@ it.each([
   ],
   ['half a transfer', [['unknown', 1]], {}, ['A11', 'A11']],
   ['an acknowledgement without its sends', [['unknown', 0]], {}, ['A11']],
-  [
-    'repeated work below level 4',
-    [
-      ['unknown', 1],
-      ['committed', 2],
-    ],
-    { isAtomic: false },
-    [],
-  ],
-  ['lost work below level 4', [['unknown', 1]], { isAtomic: false }, ['A11']],
   ['half a transfer after a loss of unsynced writes', [['unknown', 1]], { unsyncedFrom: 0 }, []],
-])('judges %s', (_, attempts, { isAtomic = true, ...faults }, expected) => {
+])('judges %s', (_, attempts, faults, expected) => {
   const { ledger, send, receive, violations } = setUp(faults);
   const [source, target] = [ledger.queue('source'), ledger.queue('target')];
   const input = send(source);
@@ -173,7 +163,7 @@ it.each([
     const outputs = [1, 2].map(() => ledger.send({ from: 'm', to: [target] }));
     for (const output of outputs) output.unknown();
     for (const output of outputs.slice(0, delivered)) receive(target, output).settle('ack');
-    ledger.transfers.push({ name: 't', inputs: [input], outputs, since: 0, isAtomic, outcome });
+    ledger.transfers.push({ name: 't', inputs: [input], outputs, since: 0, outcome });
   }
   expect(violations()).toEqual(expected);
 });

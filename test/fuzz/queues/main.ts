@@ -1,4 +1,4 @@
-/** `npm run task -- fuzz:queues`: runs of test/fuzz/queues/run.ts with consecutive seeds. Every fourth seed runs at feature level 2. */
+/** `npm run task -- fuzz:queues`: runs of test/fuzz/queues/run.ts with consecutive seeds. */
 import { parseArgs } from 'node:util';
 import { fuzzQueues } from './run.ts';
 import type { Tally } from './run.ts';
@@ -33,7 +33,7 @@ async function main(): Promise<number> {
   let failures = 0;
   for (let seed = first; seed < first + seeds; seed += 1) {
     try {
-      const tally = await fuzzQueues({ seed, requests, featureLevel: seed % 4 === 0 ? 2 : 3 });
+      const tally = await fuzzQueues({ seed, requests });
       for (const [outcome, count] of tally) total.set(outcome, (total.get(outcome) ?? 0) + count);
     } catch (error) {
       failures += 1;

@@ -24,7 +24,6 @@ import type { Subject } from './values.ts';
 export interface RunOptions {
   readonly seed: number | string;
   readonly requests: number;
-  readonly featureLevel: number;
 }
 
 /** How often each kind of request had each outcome, by `NAME: OUTCOME`. */
@@ -69,8 +68,8 @@ class QueueFuzz {
   readonly #learned: Subject[] = [];
   readonly #sessionEpochs = new Map<string, number>();
 
-  constructor({ seed, featureLevel }: RunOptions) {
-    const settings = [`feature.level.initial=${featureLevel}`, 'offsets.topic.num.partitions=1'];
+  constructor({ seed }: RunOptions) {
+    const settings = ['offsets.topic.num.partitions=1'];
     this.cluster = new SimCluster({ seed, nodes: 3, settings });
     this.#random = this.cluster.world.random.fork('requests');
   }

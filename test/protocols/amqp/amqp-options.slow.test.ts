@@ -65,26 +65,13 @@ it('counts no consumer timeout towards the delivery limit of a quorum queue', ()
     }),
   ));
 
-it('honours the arguments of a level 2 queue once the level is raised', () =>
-  amqplibStory({ settings: ['feature.level.initial=2'] }, async ({ cluster, connect, client }) => {
+it('honours the arguments for delayed retries, counted bytes and the grace period', () =>
+  amqplibStory({}, async ({ cluster, connect, client }) => {
     const given = { ...QUORUM, ...RETRY, 'x-max-length-bytes': 1000, 'x-consumer-disconnected-timeout': 9000 };
     let channel;
     const ready = async () => (await channel.assertQueue('q', { arguments: given })).messageCount;
     const requeue = async () => channel.reject(await channel.get('q'), true);
-    await client(async () => {
-      const connection = await connect();
-      await expect(filled(connection, { 'x-consumer-timeout': YEAR_MS })).rejects.toThrow('needs feature level 3');
-      ({ channel } = await filled(connection, given));
-      await requeue();
-      expect(await ready()).toBe(1);
-    });
-    expect(ignoredOn(cluster).map(({ effect }) => effect)).toEqual(Array(4).fill('it needs feature level 3'));
-    expect(Object.keys(configsOf(cluster)).filter((key) => /delayed|counted|grace/.test(key))).toEqual([]);
-    expect((await setPolicy(cluster, { 'delayed-retry-min': 1 })).message).toContain('needs feature level 3');
-
-    const raise = { kind: 'raise-feature-level', level: 3, validateOnly: false };
-    await cluster.wait(cluster.node(1).node.commands().submit(raise, 5000));
-    await cluster.run(500);
+    await client(async () => void ({ channel } = await filled(await connect(), given)));
     expect(configsOf(cluster)).toMatchObject({
       'queue.max.bytes.counted': 'values',
       'queue.failover.grace.ms': '9000',

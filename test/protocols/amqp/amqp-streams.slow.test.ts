@@ -70,15 +70,10 @@ it('starts and filters a consumer as its arguments say', () =>
   }));
 
 it('refuses by name what a stream cannot do', () =>
-  routingStory({ nodes: 1, settings: ['feature.level.initial=2'] }, async (story) => {
+  routingStory({ nodes: 1 }, async (story) => {
     const { session, queue, consume } = story.connect();
     const declare = (given, more = {}) =>
       session.declareQueue({ name: 'n', arguments: { ...STREAM, ...given }, ...more });
-    expect(await story.refused(declare({}))).toContain('needs feature level 3');
-    expect(await story.refused(story.routing().setPolicy('/', policy({ 'max-age': '1h' })))).toContain(
-      'feature level 3',
-    );
-    await submit(story, { kind: 'raise-feature-level', level: 3, validateOnly: false });
     await queue('s', STREAM);
     await queue('q', { 'x-max-age': 'ignored' });
     await story.rig.topic('plain', { replicationFactor: 1 });

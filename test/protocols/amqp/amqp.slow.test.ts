@@ -68,21 +68,17 @@ it('refills a large prefetch after a single ack, and keeps an ack that a channel
     expect(await deliveries(await open(), [CONSUME])).toBe(99);
   }));
 
-it.each([
-  [4, 'transaction rolled back', 1],
-  [3, 'partial tx completion', 2],
-])('at level %i, fails a commit to a full queue with "%s"', (level, text, left) =>
-  story([REMOTE_GUEST, `feature.level.initial=${level}`], async ({ open }) => {
+it('rolls back a commit to a full queue', () =>
+  story([REMOTE_GUEST], async ({ open }) => {
     const limit = tableOf({ 'x-max-length': { type: 'I', value: 1n }, 'x-overflow': textField('reject-publish') });
     const declareFull = ['queue.declare', { queue: 'full', durable: true, arguments: limit }];
     const toFull = ['basic.publish', { routingKey: 'full' }, Buffer.alloc(1), {}];
     const get = ['basic.get', { queue: 'q' }];
     const transaction = [['tx.select'], ['basic.ack', { deliveryTag: 1 }], publish(), toFull, ['tx.commit']];
     const replies = await (await open()).send([DECLARE, declareFull, publish(), toFull, get, ...transaction], 2000);
-    expect(replies.at(-1)).toContain(`channel.close: PRECONDITION_FAILED - ${text}: `);
-    expect(await (await open()).send([CONSUME])).toEqual(['basic.consume-ok', ...Array(left).fill('basic.deliver')]);
-  }),
-);
+    expect(replies.at(-1)).toContain('channel.close: PRECONDITION_FAILED - transaction rolled back: ');
+    expect(await (await open()).send([CONSUME])).toEqual(['basic.consume-ok', 'basic.deliver']);
+  }));
 
 it('applies publishes and acks of a transaction only when it commits', () =>
   story([REMOTE_GUEST], async ({ open }) => {

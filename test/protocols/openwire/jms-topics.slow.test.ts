@@ -197,13 +197,3 @@ it("selectors see the record key and a dead letter's cause", async () => {
       expect(await admin.bodies()).toEqual(expected);
     }
 });
-
-it('below feature level 5, what an older node would ignore is refused', async () => {
-  const old = await SaslCluster.start(['protocols=openwire', 'feature.level.initial=4']);
-  const { error } = await serveApi(old, as('admin')).send('POST /acls', onKey('read', 'payroll', DENY));
-  expect(error).toContain('needs feature level 5');
-  await old.setAcls([acl('all', 'topic', 'exchange:amq.topic')]);
-  const alice = await jms('alice', old);
-  expect([await alice.consume('topic://>'), await alice.send('topic://payroll')]).toEqual([null, null]);
-  expect(await (await jms('admin', old)).consume('replies', { selector: replies(500) })).toContain('limit is 8192');
-});

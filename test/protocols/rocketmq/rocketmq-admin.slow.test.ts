@@ -206,20 +206,6 @@ it('groups are created, shown and deleted, also those of gRPC consumers', () =>
     expect((await admin.call('groupProgress', { consumerGroup: 'unknown' })).code).toBe(17);
   }));
 
-it('below feature level 3, what needs other nodes is refused by name and nothing new is stored', () =>
-  story({ settings: ['feature.level.initial=2'] }, async ({ node, configure, remoting }) => {
-    const admin = await remoting();
-    await admin.send('a');
-    await admin.commit(1);
-    expect(await admin.reset()).toMatchObject({ code: 3, remark: expect.stringContaining('feature level 3') });
-    expect((await admin.call('createGroup', {}, { groupName: 'g' })).code).toBe(0);
-    await expect(configure({ 'rocketmq.group': 'true' })).rejects.toThrow('feature level 3');
-    expect([node.image().groupConfigs.size, (await admin.json('topicList')).topicList]).toEqual([
-      0,
-      expect.arrayContaining(['t']),
-    ]);
-  }));
-
 async function writeKeys(cluster) {
   const file = await cluster.wait(cluster.node(1).node.options.ports.disk.open('/keys', 'create'));
   await cluster.wait(Promise.resolve(file.write([Buffer.from('ann=secret\neve=secret')], 0)).then(() => file.close()));

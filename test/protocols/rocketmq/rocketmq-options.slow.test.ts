@@ -38,8 +38,8 @@ it("a filter leaves a queue's other messages for other consumers", () =>
     expect([await client.settle('AckMessage', own[0]), ignored(node)]).toEqual(['OK', ['queue.order']]);
   }));
 
-it.each([2, 3])("a filter skips only its own group's messages, at feature level %i", (level) =>
-  story({ settings: [`feature.level.initial=${level}`] }, async ({ stage, cluster, connect, node }) => {
+it("a filter skips only its own group's messages", () =>
+  story({}, async ({ stage, cluster, connect, node }) => {
     await stage.topic('t', SUBSCRIPTIONS);
     const client = await connect();
     for (const tag of ['a', 'b']) await client.send(tag, { tag });
@@ -49,9 +49,8 @@ it.each([2, 3])("a filter skips only its own group's messages, at feature level 
     expect(counts.value).toMatchObject([{ finished: { filtered: 1, acked: 0 } }]);
     const own = Object.fromEntries(subscriptionConfigs(cluster.image().topicsByName.get('t'), 'g'));
     const deadLetters = { 'queue.dead.letter.topic': 'q---25DLQ-25g' };
-    expect([own, groupConfigs(cluster)]).toEqual(level === 3 ? [deadLetters, {}] : [{}, deadLetters]);
-  }),
-);
+    expect([own, groupConfigs(cluster)]).toEqual([deadLetters, {}]);
+  }));
 
 it('reports members of a group with different filters, but not a changed or reordered filter', () =>
   story({}, async ({ stage, connect, node }) => {

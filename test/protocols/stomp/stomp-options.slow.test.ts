@@ -39,12 +39,9 @@ it('pins a group to one subscriber, which prefetches it, until the group is clos
   expect(bodies(await first.send([]))).toEqual(['b1', 'c1', 'a4']);
 });
 
-it.each([
-  ['a queue that exists', [], { 'queue.order': 'key' }],
-  ['feature level 2', ['feature.level.initial=2'], null],
-])('%s keeps a group to one message at a time', async (_, settings, configs) => {
-  const { cluster, connect } = await start(1, settings);
-  if (configs !== null) await cluster.wait(nodeOf(cluster).queues.internal.declare('q', { configs }));
+it('a queue that exists keeps a group to one message at a time', async () => {
+  const { cluster, connect } = await start(1);
+  await cluster.wait(nodeOf(cluster).queues.internal.declare('q', { configs: { 'queue.order': 'key' } }));
   expect(bodies(await (await connect()).send([...grouped('a1', 'a2'), subscribe('/queue/q', CLIENT)]))).toEqual(['a1']);
 });
 

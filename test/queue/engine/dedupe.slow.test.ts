@@ -55,15 +55,6 @@ it('refuses bad options by name', () =>
     await expect(run(produced)).rejects.toThrow('flotilla-dedupe-id: invalid value');
   }));
 
-it('refuses an id below feature level 3', () =>
-  withClient({ settings: ['feature.level.initial=2'] }, async ({ client, run }) => {
-    const queue = await run(client.queue('q'));
-    await expect(run(queue.send(1, { dedupeId: 'a' }))).rejects.toThrow(/flotilla-dedupe-id.*feature level 3/);
-    await expect(run(client.queue('q', { dedupeWindow: '1m' }))).rejects.toThrow('feature level 3');
-    const half = client.transactions('g', { check: () => 'commit' });
-    await expect(run(half.send('q', 1, () => 'commit', { dedupeId: 'a' }))).rejects.toThrow('feature level 3');
-  }));
-
 it('holds across partitions and the loss of the owner, for early and late subscriptions', () =>
   withClient({ nodes: 3 }, async ({ cluster, client, run, drain }) => {
     const topic = await run(client.fanout('t', { partitions: 3 }));

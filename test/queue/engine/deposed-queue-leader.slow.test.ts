@@ -7,8 +7,8 @@ it.each([
   ['a cancel', (queue, { offset }) => queue.delete([offset])],
   ['a commit', (queue, { offset }) => queue.forward([offset], 'commit')],
   ['a kick', (queue, { offset }) => queue.kickOffsets([offset])],
-  ['a kick by count', (queue) => queue.kick('buried', 1)],
-  ['a purge', (queue) => queue.purge()],
+  ['a kick by count', (queue) => queue.bulk.begin('buried')],
+  ['a purge', (queue) => queue.bulk.begin('purge')],
 ])("%s of its successor's message is sent on", async (_, operate) => {
   const cluster = await startCluster({ clock: 'virtual' });
   const { simulation } = cluster;

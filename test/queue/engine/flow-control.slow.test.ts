@@ -223,18 +223,3 @@ it('names a bad option', async () => {
   await refused(queue.send(1, { backoff: { type: 'fixed', delay: 1, jitter: 2 } }), 'backoff.jitter');
   await refused(queue.send(1, { headers: { 'flotilla-backoff': 'linear:1s' } }), 'flotilla-backoff');
 });
-
-it('is refused below feature level 3', async () => {
-  const cluster = await startCluster({ nodes: 1, clock: 'virtual', settings: { 'feature.level.initial': 2 } });
-  const client = cluster.connect({ onError: () => undefined });
-  const queue = await cluster.until(client.queue('q'));
-  const backoff = { type: 'fixed', delay: 1 };
-  const calls = [
-    () => queue.pause(),
-    () => client.queue('q', { backoff }),
-    () => client.queue('r', { rateLimit: { max: 1, per: 1 } }),
-    () => queue.send(1, { attempts: 2 }),
-    () => client.transactions('g', { check: () => 'commit' }).send('q', 1, () => 'commit', { backoff }),
-  ];
-  for (const call of calls) await expect(cluster.until(call())).rejects.toThrow('needs feature level 3');
-});

@@ -159,13 +159,11 @@ it('skips the runs of a schedule while its job is unfinished, and checks a trans
     expect(await drain(queue)).toEqual(['run']);
   }));
 
-it.each([
-  ['queue', 3, /needs? feature level 4/],
-  ['fanout', 4, /needs a queue|not a queue/],
-])('refuses an id on a %s at feature level %i', (kind, level, reason) =>
-  withClient({ settings: [`feature.level.initial=${level}`] }, async ({ client, run }) => {
-    const sender = await run(client[kind]('q'));
-    const receiver = kind === 'queue' ? sender : await run(sender.subscribe('g'));
+it('refuses an id on a fanout, and one that is not valid', () =>
+  withClient({}, async ({ client, run }) => {
+    const reason = /needs a queue|not a queue/;
+    const sender = await run(client.fanout('q'));
+    const receiver = await run(sender.subscribe('g'));
     const half = client.transactions('g', { check: () => 'commit' });
     await expect(run(sender.send(1, A))).rejects.toThrow(reason);
     await expect(run(sender.schedule('tick', { every: '1s' }, 1, A))).rejects.toThrow(reason);
@@ -176,8 +174,7 @@ it.each([
       await expect(receiver.get({ jobId })).rejects.toThrow('jobId must be');
     }
     await expect(sender.send(1, { ...A, dedupeId: 'b' })).rejects.toThrow('cannot be combined');
-  }),
-);
+  }));
 
 it('refuses options that are passed beside the id', () =>
   withClient({}, async ({ client, run }) => {

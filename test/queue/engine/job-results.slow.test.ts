@@ -407,23 +407,6 @@ it('takes reports over HTTP, and groups the failures of a queue and its dead let
   });
 });
 
-it('below feature level 3, retries without the error and refuses the rest by name', async () => {
-  await story({ settings: ['feature.level.initial=2'] }, async ({ client, run, failure }) => {
-    const queue = await run(client.queue('q'));
-    const sent = await run(queue.send('job'));
-    const [held] = await run(queue.receive());
-    for (const call of [
-      () => held.progress(1),
-      () => queue.get(sent),
-      () => queue.result(sent),
-      () => client.queue('q', { keepResults: 1 }),
-    ])
-      expect((await failure(call())).message).toContain('feature level 3');
-    expect(await run(held.retry({ error: new Error('boom') }))).toBe(true);
-    expect(await run(queue.peek())).toMatchObject([{ state: 'delayed', errors: [] }]);
-  });
-});
-
 it('tells the first result() that its job has been replaced by a debounced one', async () => {
   await story({}, async ({ client, run, failure }) => {
     const queue = await run(client.queue('q'));

@@ -1,9 +1,8 @@
 /** A change of the TTL, the order or the counted bytes rewrites the index in slices, while the queue delivers. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { sleep } from '../../../src/platform/ports/index.ts';
-import { Decoder, Pager } from '../../../src/queue/engine/index-store/index.ts';
+import { Pager } from '../../../src/queue/engine/index-store/index.ts';
 import { SubscriptionState } from '../../../src/queue/engine/machine/index.ts';
-import { PartitionState } from '../../../src/queue/engine/partition/partition-state.ts';
 import { QueueRig, texts } from '../queue-rig.ts';
 import { tell } from '../../rigs/story.ts';
 
@@ -258,36 +257,3 @@ it('goes on freeing a deleted subscription after a restart', () =>
     await cluster.run(10_000);
     expect(await stored()).toEqual([]);
   }));
-
-it.each([
-  ['queue.ttl.ms', '60000', { ttlMs: 60_000, keyed: false }],
-  ['queue.order', 'key', { ttlMs: null, keyed: true }],
-])('below feature level 6, no checkpoint after a change of %s has unfinished upkeep', (key, value, shape) =>
-  tell({ nodes: 1, settings: ['feature.level.initial=5'] }, async (stage) => {
-    const { cluster } = stage;
-    const rig = await QueueRig.create(stage);
-    await rig.publish(Array.from({ length: 500 }, (_, id) => ({ text: `${id}`, key: `k${id % 3}`, priority: id })));
-    await cluster.run(7000);
-    // A checkpoint is due at once, before any upkeep.
-    const isBusy = vi.spyOn(rig.leader.state.pager, 'hasDirty').mockImplementation((limit) => limit <= 3000);
-    const { mock } = vi.spyOn(PartitionState.prototype, 'checkpoint');
-    await cluster.wait(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key, value }]));
-    await cluster.until(() => mock.results.length > 0, 1000, 'a checkpoint is taken');
-    isBusy.mockRestore();
-    await cluster.run(7000);
-    for (const {
-      value: { bytes },
-    } of mock.results) {
-      const { pager, subscriptions } = PartitionState.load({ logStart: () => 0 }, bytes);
-      const { state, shape: saved } = subscriptions.get(0);
-      expect([new Decoder(bytes).number(), pager.discarded, state.outdated, state.shortened]).toEqual([
-        2,
-        [],
-        null,
-        null,
-      ]);
-      expect(saved).toMatchObject(shape);
-    }
-    expect(await rig.take(10)).toHaveLength(shape.keyed ? 3 : 10);
-  }),
-);

@@ -32,22 +32,6 @@ it('keeps the order of a key and the TTL, and refuses a bad delay or a lost lock
   }));
 
 it.each([
-  ['awaited', (job) => job.postpone('1h')],
-  ['not awaited', (job) => void job.postpone('1h')],
-])('fails the attempt below feature level 4, reports it once if %s, and the worker goes on', (_name, handler) =>
-  withClient({ settings: ['feature.level.initial=3'] }, async ({ cluster, client, run }) => {
-    const queue = await run(client.queue('q'));
-    const errors: string[] = [];
-    queue.work(handler, { prefetch: 1, onError: ({ code }) => errors.push(code) });
-    const [, sent] = await run([queue.send(1), queue.send(2)]);
-    await cluster.run(1000);
-    expect(errors).toEqual(['UNSUPPORTED_VERSION', 'UNSUPPORTED_VERSION']);
-    const message = expect.stringContaining('postpone needs feature level 4');
-    expect(await run(queue.get(sent))).toMatchObject({ state: 'delayed', attempts: 1, errors: [{ message }] });
-  }),
-);
-
-it.each([
   ['postpone', {}, (job) => job.postpone(50)],
   ['postpone without a delay', {}, (job) => job.postpone(0)],
   ['postpone among keys', { orderBy: 'key' }, (job) => job.postpone(50)],
@@ -68,11 +52,9 @@ it.each([
   }),
 );
 
-it.each([
-  [4, 'uabcd'],
-  [5, 'ucbad'],
-])('keeps the line of feature level %i through a failover, a restart and a rebuilt index', (level, expected) =>
-  withClient({ nodes: 3, settings: [`feature.level.initial=${level}`] }, async ({ cluster, client, run }) => {
+it('keeps the line through a failover, a restart and a rebuilt index', () =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
+    const expected = 'ucbad';
     const queue = await run(client.queue('q'));
     await run([...'abcu'].map((name) => queue.send(name, { priority: name === 'u' ? 1 : 2 })));
     const [u, a, b] = await run(queue.receive({ max: 3 }));
@@ -92,8 +74,7 @@ it.each([
       expect(await names(queue.peek())).toBe(expected);
     }
     expect(await names(queue.receive({ max: 5, wait: '5s' }))).toBe(expected);
-  }),
-);
+  }));
 
 it.each([
   ['retry', (job) => job.retry({ delay: 0 })],

@@ -55,7 +55,7 @@ function story(declaration, plot, options = {}) {
 
 const acknowledge = (delivery, consumer) => void consumer.settle(delivery, ACK);
 
-it.each([2, 3])('leaves nothing locked when a consumer closes while it requeues, at feature level %i', (level) =>
+it('leaves nothing locked when a consumer closes while it requeues', () =>
   story(
     { configs: { 'queue.lock.ms': '1800000', 'queue.delivery.limit': '-1' } },
     async ({ cluster, send, consume, inState, edge }) => {
@@ -70,9 +70,7 @@ it.each([2, 3])('leaves nothing locked when a consumer closes while it requeues,
         expect(await inState('acquired')).toEqual([]);
       }
     },
-    { settings: [`feature.level.initial=${level}`] },
-  ),
-);
+  ));
 
 it('takes a close to the next leader', () =>
   story({ configs: ONE_ATTEMPT }, async ({ cluster, send, consume, inState, leader, edge }) => {

@@ -139,7 +139,7 @@ it('frees the disk behind a buried message, and a wiped replica gets the whole s
     await expectEqualReplicas(rig);
     expect(cluster.replica(follower, 'q', 0).logStart).toBeGreaterThan(buried.offset);
     expect(rig.queue.stats()).toMatchObject({ counts: { buried: 1, delayed: 1, ready: 0 }, finished: { acked: 61 } });
-    await cluster.wait(rig.queue.kick('buried', 1));
+    await cluster.wait(rig.bulk('buried', 1));
     expect(await rig.take(5)).toMatchObject([
       { offset: buried.offset, attempts: 2, record: { value: Buffer.from('buried') } },
     ]);
@@ -257,7 +257,7 @@ it.each(SEEDS)('loses and repeats nothing under kills, power loss and index dama
     draining = true;
     for (let round = 0; round < 100 && rig.queue?.stats().oldest !== null; round += 1) {
       attach();
-      void rig.queue?.kick('buried', Infinity);
+      void rig.bulk('buried');
       await cluster.run(300);
     }
     expect(repeated).toEqual([]);

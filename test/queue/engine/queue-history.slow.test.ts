@@ -283,17 +283,6 @@ it('erases the records on every replica, and keeps what a consumer holds', () =>
     await expect(run(queue.purge({ eraseHistory: true }))).rejects.toThrow('open transaction');
   }));
 
-it('needs feature level 3, and purges nothing that it cannot erase', () =>
-  tell({ nodes: 1, settings: ['feature.level.initial=2'] }, async (stage) => {
-    const { cluster } = stage;
-    const { client } = connectNatively({ stage }, { name: 'app', ports: cluster.clientPorts('app') });
-    await expect(cluster.wait(client.queue('r', { history: '1h' }))).rejects.toThrow('feature level 3');
-    const queue = await cluster.wait(client.queue('q'));
-    await cluster.wait(queue.send('kept'));
-    await expect(cluster.wait(queue.purge({ eraseHistory: true }))).rejects.toThrow('feature level 3');
-    expect(await cluster.wait(queue.counts())).toMatchObject({ ready: 1 });
-  }));
-
 it('counts empty headers towards the size of a page and of a replayed batch', () =>
   tell({ nodes: 1 }, async (stage) => {
     const { cluster, rig, queue, run } = await withHistory(stage, '1h');

@@ -390,18 +390,6 @@ describe.each(['queue', 'fanout'])('a %s frees its log, and keeps a damaged sche
   );
 });
 
-it('keeps an expired hole below level 5, where the follower that has indexed it cannot be preferred', () =>
-  withClient({ nodes: 3, settings: [...OPTIONS.settings, 'feature.level.initial=4'] }, async (rig) => {
-    const { stage, cluster, client, run } = rig;
-    const fanout = await run(client.fanout('q'));
-    await spoil(stage, 'q', [(await run(fanout.send('a'.padEnd(20_000)))).offset]);
-    const partition = cluster.replica(cluster.leader('q', 0), 'q', 0);
-    partition.queueHooks.onRewritten();
-    await cluster.run(2000);
-    await run(leaderOf(stage, 'q').queueHoles.expire(partition, Number.MAX_SAFE_INTEGER));
-    expect(partition.replica.log.integrity.holes).toHaveLength(1);
-  }));
-
 it('rebuilds no index for a new subscription while a later hole would stop it', () =>
   withMessages('fanout', {}, {}, async ({ stage, cluster, run, at, sender, partition }) => {
     await spoil(stage, 'q', [at.a, at.c]);

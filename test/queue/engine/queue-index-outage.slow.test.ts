@@ -39,8 +39,8 @@ it('a sealed queue takes no publish without its index, and an unsealed one does'
     for (const name of ['sealed', 'unsealed']) {
       await ok(connect(1).publish('', await connect(1).queue(name)));
       const leader = await cluster.wait(rig.node().queueEngine.whenLeader(cluster.replica(1, name, 0)));
-      leader.setSeal(encodeSeal({ attempt: 'a', messages: 1, partitions: 1 }), true);
-      if (name === 'unsealed') leader.setSeal(null, true);
+      leader.setSeal(encodeSeal({ attempt: 'a', messages: 1, partitions: 1 }));
+      if (name === 'unsealed') leader.setSeal(null);
       await cluster.wait(leader.confirmLeadership());
     }
     const load = await restartWithoutIndex(cluster);

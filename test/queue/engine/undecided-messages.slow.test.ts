@@ -24,7 +24,7 @@ it('purges a message that was confirmed before its check, and keeps its duplicat
     await rig.publish(['first', 'again'].map((text) => ({ text, dedupeId: 'a' })));
     await cluster.run(50);
     expect(rig.queue.stats().counts.uncommitted).toBe(2);
-    const purged = rig.queue.purge();
+    const purged = rig.bulk('purge');
     await cluster.run(50);
     owner.resume();
     expect(await cluster.wait(purged)).toBe(1);

@@ -6,8 +6,6 @@ import { bodies, REJECT, routingStory } from '../../rigs/routing-rig.ts';
 const numbers = (count, from = 0) => Array.from({ length: count }, (_, index) => String(from + index));
 const sorted = (values) => values.toSorted((a, b) => a - b);
 const FULL_AT_10 = { 'x-max-length': 10, 'x-overflow': 'reject-publish' };
-const LEVELS = [2, 3];
-const atLevel = (level) => [`feature.level.initial=${level}`];
 
 async function delayedExchange(client, exchange, queues) {
   await client.exchange(exchange, 'x-delayed-message', { arguments: { 'x-delayed-type': 'fanout' } });
@@ -34,8 +32,8 @@ function notesOf({ cluster, rig }, topic) {
   ];
 }
 
-it('from level 3 on, a full queue holds back no other queue and costs a few notes, whatever its backlog', () =>
-  routingStory({ nodes: 1, settings: atLevel(2) }, async (story) => {
+it('a full queue holds back no other queue and costs a few notes, whatever its backlog', () =>
+  routingStory({ nodes: 1 }, async (story) => {
     const { cluster, connect, ok, rig } = story;
     const client = connect();
     // With 21 targets, 1,000 messages exceed the limit on the notes of unfinished fan-outs.
@@ -43,11 +41,6 @@ it('from level 3 on, a full queue holds back no other queue and costs a few note
     await delayedExchange(client, 'shop', { audit: { ...FULL_AT_10, 'x-max-length': 0 }, ...others });
     await delayedExchange(client, 'billing', { invoices: {}, ledger: {} });
     await sendLater(story, client, 'shop', numbers(1000));
-    await cluster.run(1000);
-    expect(await client.count('q0')).toBeLessThan(1000);
-    expect(notesOf(story, '__delayed').filter((key) => key.startsWith('backlog/'))).toEqual([]);
-
-    await cluster.wait(rig.stage.admin.raiseFeatureLevel(3));
     await cluster.run(2000);
     await sendLater(story, client, 'billing', ['bill']);
     await cluster.run(500);
@@ -78,8 +71,8 @@ it('a nearly full queue takes as many messages as fit, and the rest in order', (
     expect(received).toEqual(numbers(60));
   }));
 
-it.each(LEVELS)('backlogs of several full queues survive crashes, and each copy arrives once (level %i)', (level) =>
-  routingStory({ settings: atLevel(level), seed: level }, async (story) => {
+it('backlogs of several full queues survive crashes, and each copy arrives once', () =>
+  routingStory({ seed: 3 }, async (story) => {
     const { cluster, connect, ok, rig } = story;
     await delayedExchange(connect(), 'shop', { a: FULL_AT_10, b: { ...FULL_AT_10, 'x-max-length': 25 }, c: {} });
     const random = cluster.world.random.fork('crashes');
@@ -99,8 +92,7 @@ it.each(LEVELS)('backlogs of several full queues survive crashes, and each copy 
     await rig.drained('__delayed');
     for (const queue of ['a', 'b', 'c']) expect(sorted(await rig.values(queue))).toEqual(numbers(60));
     expect(notesOf(story, '__delayed')).toEqual([]);
-  }),
-);
+  }));
 
 it('a leaderless target holds back neither a fan-out nor other half messages', () =>
   routingStory({ nodes: 4 }, async (story) => {
@@ -136,32 +128,29 @@ async function rejectAll({ ok }, client, queue, values) {
   }
 }
 
-it.each(LEVELS)(
-  'an at-least-once dead letter waits for a route, and for another if its target is deleted (level %i)',
-  (level) =>
-    routingStory({ settings: atLevel(level) }, async (story) => {
-      const { cluster, connect, ok, rig } = story;
-      await connect().queue('payments', AT_LEAST_ONCE);
-      await rejectAll(story, connect(), 'payments', numbers(5));
-      await cluster.run(1500);
-      cluster.kill(cluster.leader('payments', 0));
-      cluster.startDead();
-      await cluster.untilReady();
-      const client = connect();
-      await client.exchange('failed', 'fanout');
-      await client.queue('closed', { ...FULL_AT_10, 'x-max-length': 0 });
-      await client.bind('failed', 'closed');
-      await cluster.run(2500);
-      await ok(client.session.deleteQueue('closed', {}));
-      await cluster.run(2500);
-      expect((await rig.stats('payments')).counts.forwarding).toBe(5);
-      await client.queue('open');
-      await client.bind('failed', 'open');
-      await rig.drained('payments');
-      expect(sorted(bodies(await client.take('open')))).toEqual(numbers(5));
-      expect((await rig.stats('payments')).finished).toMatchObject({ forwarded: 5, dropped: 0 });
-    }),
-);
+it('an at-least-once dead letter waits for a route, and for another if its target is deleted', () =>
+  routingStory({}, async (story) => {
+    const { cluster, connect, ok, rig } = story;
+    await connect().queue('payments', AT_LEAST_ONCE);
+    await rejectAll(story, connect(), 'payments', numbers(5));
+    await cluster.run(1500);
+    cluster.kill(cluster.leader('payments', 0));
+    cluster.startDead();
+    await cluster.untilReady();
+    const client = connect();
+    await client.exchange('failed', 'fanout');
+    await client.queue('closed', { ...FULL_AT_10, 'x-max-length': 0 });
+    await client.bind('failed', 'closed');
+    await cluster.run(2500);
+    await ok(client.session.deleteQueue('closed', {}));
+    await cluster.run(2500);
+    expect((await rig.stats('payments')).counts.forwarding).toBe(5);
+    await client.queue('open');
+    await client.bind('failed', 'open');
+    await rig.drained('payments');
+    expect(sorted(bodies(await client.take('open')))).toEqual(numbers(5));
+    expect((await rig.stats('payments')).finished).toMatchObject({ forwarded: 5, dropped: 0 });
+  }));
 
 it('a dead letter whose only target is deleted takes the route that is left, or is counted as dropped', () =>
   routingStory({ nodes: 1 }, async (story) => {

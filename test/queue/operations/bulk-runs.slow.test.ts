@@ -205,12 +205,8 @@ it('leaves dead letters whose target has no leader', () =>
     expect(await receiveAll(story, dead)).toBe(20);
   }));
 
-it.each([
-  [100_000, 6],
-  [1200, 6],
-  [1200, 5],
-])('a kick of %i at level %i takes the jobs that are due first, once, and no later ones', (max, level) =>
-  withClient({ settings: [`feature.level.initial=${level}`] }, async ({ cluster, client, run }) => {
+it.each([100_000, 1200])('a kick of %i takes the jobs that are due first, once, and no later ones', (max) =>
+  withClient({}, async ({ cluster, client, run }) => {
     const queue = await run(client.queue('q'));
     const delayOf = (id: number): number => 864e5 + ((id * 7) % 1500) * 1000;
     await run(queue.sendBulk(jobs(1500).map(({ value }, id) => ({ value, options: { delay: delayOf(id) } }))));
@@ -240,22 +236,6 @@ it.each([
   }),
 );
 
-it('purges and kicks in one request below feature level 6, and at a node that knows no steps', () =>
-  withClient({ settings: ['feature.level.initial=5'] }, async ({ cluster, client, run }) => {
-    const queue = await run(client.queue('q'));
-    await run(queue.sendBulk(jobs(1200, { delay: '1h' })));
-    expect(await run(new QueueAdmin(cluster.client('kicker')).kick({ topic: 'q' }, 'delayed', 700))).toBe(700);
-    expect(await run(queue.purge())).toBe(1200);
-    const { node } = cluster.nodes()[0];
-    expect([node.image().featureLevel, ...node.queueEngine.subscriptions()[0].notes.keys()]).toEqual([5]);
-    await run(queue.send('x'));
-    const { on } = KafkaClient.prototype;
-    vi.spyOn(KafkaClient.prototype, 'on').mockImplementation(function (to, api, body) {
-      return on.call(this, to, api, api.name === 'QueueOperation' ? { ...body, operation: 'unknown' } : body);
-    });
-    expect(await run(queue.purge())).toBe(1);
-  }));
-
 it.each(['client', 'node'])('an erasure that the %s drives runs once, for as long as it advances', (driver) =>
   withClient({ nodes: 1 }, async ({ cluster, client, run }) => {
     const queue = await run(client.queue('q'));
@@ -276,12 +256,3 @@ it.each(['client', 'node'])('an erasure that the %s drives runs once, for as lon
     expect([erase.mock.calls.length, partition.logStart >= logEnd]).toEqual([1, true]);
   }),
 );
-
-it('erases in one request below feature level 6', () =>
-  withClient({ nodes: 1, settings: ['feature.level.initial=5'] }, async ({ cluster, client, run }) => {
-    const queue = await run(client.queue('q'));
-    await run(queue.send('x'));
-    const step = vi.spyOn(LedHistory.prototype, 'eraseStep');
-    expect(await run(queue.purge({ eraseHistory: true }))).toBe(1);
-    expect([step.mock.calls, cluster.replica(1, 'q', 0).logStart > 0]).toEqual([[], true]);
-  }));

@@ -54,13 +54,9 @@ it.each(['virtual host', 'exchange'])('deletes the delayed messages of a deleted
   }),
 );
 
-it.each([
-  ['/', 4],
-  ['tenant', 4],
-  ['tenant', 3],
-])('keeps the delayed messages of an auto-delete exchange as long as vhost %s from level %i', (vhost, level) =>
-  routingStory({ nodes: 1, settings: [`feature.level.initial=${level}`] }, async (story) => {
-    const { cluster, connect, ok, routing, rig } = story;
+it.each(['/', 'tenant'])('keeps the delayed messages of an auto-delete exchange as long as vhost %s', (vhost) =>
+  routingStory({ nodes: 1 }, async (story) => {
+    const { cluster, connect, ok, routing } = story;
     const declare = async () => {
       await ok(routing().createVhost(vhost));
       const client = connect(1, { vhost });
@@ -72,7 +68,6 @@ it.each([
     const first = await declare();
     await ok(first.publish('later', '', 'kept', { delayMs: 30_000 }));
     await ok(first.publish('later', '', SECRET, { delayMs: 86_400_000 }));
-    if (level < 4) await cluster.wait(rig.stage.admin.raiseFeatureLevel(4));
     await ok(first.session.deleteQueue('jobs', {}));
     await cluster.run(15_000);
     const second = await declare();
@@ -89,8 +84,8 @@ it.each([
   }),
 );
 
-it.each([3, 4])('restores instances only from level 4, at level %i', (level) =>
-  routingStory({ nodes: 1, settings: [`feature.level.initial=${level}`] }, async ({ cluster, rig }) => {
+it('restores instances', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, rig }) => {
     const restore = (change) => {
       const records = [Buffer.from(encodeRecord({ kind: 'routing-changed', change })).toString('base64')];
       const command = { kind: 'restore-metadata', records, nextProducerId: 0, validateOnly: false };
@@ -98,16 +93,14 @@ it.each([3, 4])('restores instances only from level 4, at level %i', (level) =>
     };
     const delayed = { type: 'x-delayed-message', arguments: { 'x-delayed-type': 'fanout' } };
     await restore({ kind: 'create-vhost', vhost: 'tenant', instance: 'v' });
-    const { answer } = await restore({
+    await restore({
       kind: 'declare-exchange',
       exchange: { vhost: 'tenant', name: 'later', instance: 'x', ...delayed },
     });
-    expect(JSON.stringify(answer).includes('needs feature level 4')).toBe(level === 3);
     const { vhosts, vhostInstances, exchanges } = decodeImage(encodeImage(rig.node().image())).image.routing;
     const instances = [...vhostInstances.values(), ...[...exchanges.values()].map(({ instance }) => instance)];
-    expect([vhosts.has('tenant'), instances]).toEqual([true, level === 3 ? [] : ['v', 'x']]);
-  }),
-);
+    expect([vhosts.has('tenant'), instances]).toEqual([true, ['v', 'x']]);
+  }));
 
 it('deletes the half messages of a deleted topic', () =>
   tell({ nodes: 1 }, async (stage) => {

@@ -246,12 +246,6 @@ it('refuses bad input by name, and more than a reclaim can repeat', async () => 
   expect([logStart > 0, simulation.replica(1, 'q', 0).logEnd]).toEqual([true, logEnd]);
 });
 
-it('needs feature level 3', async () => {
-  const { queue, run } = await start({ settings: ['feature.level.initial=2'] });
-  await expect(run(queue.schedule('s', SECOND, 0))).rejects.toThrow('schedules need feature level 3');
-  expect([await run(queue.schedules()), await run(queue.unschedule('s'))]).toEqual([[], false]);
-});
-
 it('needs write to change, and read to see the message', async () => {
   const { simulation, run } = await start({ settings: ['authorizer=true', 'super.users=User:ANONYMOUS'] });
   const { node } = simulation.node(1);

@@ -1,5 +1,6 @@
 /** A subscription is one pair of topic and group: it has its own configs, and covers every partition. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { NodeSubscriptionRegistry } from '../../../src/queue/engine/partition/subscription-registry.ts';
 import { startCluster } from '../../../chaos/testing.ts';
 import { QueueAdmin } from '../../../src/client/index.ts';
 import { decodeImage, encodeImage, subscriptionsOf } from '../../../src/cluster/metadata/index.ts';
@@ -7,13 +8,8 @@ import { ShareMember } from '../../rigs/share-member.ts';
 
 const KEYS = Array.from({ length: 20 }, (_, index) => `k${index}`);
 
-async function start({ nodes = 1 as 1 | 3, level = 3, seed = 1, settings = {} } = {}) {
-  const cluster = await startCluster({
-    nodes,
-    seed,
-    clock: 'virtual',
-    settings: { 'feature.level.initial': level, ...settings },
-  });
+async function start({ nodes = 1 as 1 | 3, seed = 1, settings = {} } = {}) {
+  const cluster = await startCluster({ nodes, seed, clock: 'virtual', settings });
   const run = (promise) => cluster.until(promise);
   const client = cluster.connect();
   const admin = new QueueAdmin(cluster.client());
@@ -177,21 +173,22 @@ it('replaces the old state of a partition that missed an unsubscribe and a new s
   expect(await described('t')).toMatchObject([{ group: 'g', ready: 0 }]);
 });
 
-it('uses group configs at level 2, and after the upgrade covers the partitions that were missed', async () => {
-  const { cluster, admin, fanout, run, grow, texts, registered, described } = await start({ nodes: 3, level: 2 });
+it('registers a subscription that is only in the log, and covers the partitions that it has missed', async () => {
+  const { cluster, fanout, run, grow, texts, registered, described } = await start({ nodes: 3 });
   const topic = await fanout('t');
-  const subscription = await run(topic.subscribe('g', { from: 'latest', lock: '1h' }));
-  await run((await run(topic.subscribe('gone'))).unsubscribe());
-  await run(topic.send('acked'));
-  await run((await run(subscription.receive({ wait: '1s' })))[0].ack());
-  expect(cluster.simulation.image().groupConfigs.get('g').get('queue.lock.ms')).toBe('3600000');
-  await expect(run(admin.configure({ topic: 't', group: 'g' }, { 'queue.lock.ms': '1' }))).rejects.toThrow('level 3');
+  await run(topic.send('before'));
+  const reconcile = vi.spyOn(NodeSubscriptionRegistry.prototype, 'reconcile').mockReturnValue();
+  const number = cluster.leader('t', 0);
+  const leader = cluster.simulation.node(number).node.queueEngine.leader(cluster.simulation.replica(number, 't', 0));
+  await run(leader.subscribe('g', leader.partition.logEnd, new Map()));
   await grow('t', 2);
   expect(registered('t')).toEqual([]);
 
-  await run(cluster.admin.raiseFeatureLevel(3));
-  await cluster.pass(500);
+  reconcile.mockRestore();
+  cluster.kill(number);
+  await cluster.pass(15_000);
   expect(registered('t')).toEqual(['g']);
+  const subscription = await run(topic.subscribe('g', { from: 'latest', lock: '1h' }));
   expect(await texts(subscription)).toEqual(KEYS.toSorted());
   await run(subscription.unsubscribe());
   await cluster.pass(2000);

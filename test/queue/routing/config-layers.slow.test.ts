@@ -10,8 +10,8 @@ import { Backup } from '../../rigs/restore-rig.ts';
 const TTL = 'queue.ttl.ms';
 const OTHER = { 'max.message.bytes': '2000000' };
 
-function story(level: number, plot) {
-  return withClient({ settings: [`feature.level.initial=${level}`] }, (rig) => {
+function story(plot) {
+  return withClient({}, (rig) => {
     const [api, rabbit, kafka] = [
       serveApi(rig.cluster).ok,
       serveManagement(rig.cluster).ok,
@@ -39,8 +39,8 @@ function story(level: number, plot) {
   });
 }
 
-it.each([3, 4])('replaces only overrides, which beat policies, at level %i', (level) =>
-  story(level, async ({ cluster, rabbit, replace, shown, patch, declare, policy }) => {
+it('replaces only overrides, which beat policies', () =>
+  story(async ({ cluster, rabbit, replace, shown, patch, declare, policy }) => {
     await declare('stream', { 'x-queue-type': 'stream' });
     await replace('stream', OTHER);
     expect(await shown('stream', 'retention.ms')).toBe('-1 declared');
@@ -61,23 +61,18 @@ it.each([3, 4])('replaces only overrides, which beat policies, at level %i', (le
       expect(await shown('q'), String(step)).toBe(expected);
     }
     expect((await rabbit('GET /queues/%2F/q')).config_overrides).toEqual(OTHER);
-  }),
-);
+  }));
 
-it('keeps an override from before the upgrade while a policy passes through its value', () =>
-  story(3, async ({ cluster, run, shown, patch, declare, policy }) => {
+it('keeps an override while a policy passes through its value', () =>
+  story(async ({ shown, patch, declare, policy }) => {
     await declare('q');
     await patch('q', '500');
-    expect(cluster.image().topicsByName.get('q').overridden).toBeUndefined();
-    await run(
-      cluster.node(1).node.commands().submit({ kind: 'raise-feature-level', level: 4, validateOnly: false }, 5000),
-    );
     for (const ttl of [500, 100]) await policy(ttl);
     expect(await shown('q')).toBe('500 override');
   }));
 
 it("keeps the latest options of a client's queue", () =>
-  story(4, async ({ client, run, replace, shown, patch }) => {
+  story(async ({ client, run, replace, shown, patch }) => {
     const steps = [
       [() => run(client.queue('q', { ttl: 100 })), '100 declared'],
       [() => run(client.queue('q', { ttl: 200 })), '200 declared'],
@@ -94,7 +89,7 @@ it("keeps the latest options of a client's queue", () =>
   }));
 
 it('carries the layers through definitions, snapshots and backups', () =>
-  story(4, async ({ stage, cluster, client, run, api, replace, shown, patch, declare }) => {
+  story(async ({ stage, cluster, client, run, api, replace, shown, patch, declare }) => {
     await run(client.queue('native', { ttl: 900 }));
     for (const name of ['lifted', 'pinned']) await declare(name);
     const overrides = Object.entries({ native: '-1', lifted: '-1', pinned: '900' });
@@ -121,7 +116,7 @@ it('carries the layers through definitions, snapshots and backups', () =>
   }));
 
 it("finds the overrides in an earlier release's export, and takes none of STOMP's defaults for one", () =>
-  story(4, async ({ api, shown }) => {
+  story(async ({ api, shown }) => {
     await api('POST /definitions', {
       version: 1,
       policies: [{ name: 'p', pattern: '^stomp', definition: { overflow: 'drop-head' } }],

@@ -148,26 +148,3 @@ it('exclusive queues that multiply their dead letters drop those that outgrow th
     expect([maxlen < 2 * 326, undeliverable > 0]).toEqual([true, true]);
     expect(await discarded(1)).toEqual({ maxlen: maxlen + 326, undeliverable });
   }));
-
-it('needs feature level 3', () =>
-  routingStory({ nodes: 1, settings: ['feature.level.initial=2'] }, async ({ connect, refused, routing }) => {
-    const { session } = connect();
-    const policy = {
-      name: 'p',
-      pattern: '',
-      applyTo: 'all',
-      priority: 0,
-      definition: { overflow: 'reject-publish-dlx' },
-    };
-    for (const call of [
-      session.declareExchange({ name: 'x', type: 'x-consistent-hash' }),
-      session.declareExchange({
-        name: 'x',
-        type: 'x-delayed-message',
-        arguments: { 'x-delayed-type': 'x-modulus-hash' },
-      }),
-      session.declareQueue({ name: 'q', arguments: REFUSING }),
-      routing().setPolicy('/', policy),
-    ])
-      expect(await refused(call)).toContain('needs feature level 3');
-  }));

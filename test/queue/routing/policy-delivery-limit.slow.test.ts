@@ -2,10 +2,8 @@
 import { expect, it } from 'vitest';
 import { routingStory } from '../../rigs/routing-rig.ts';
 
-const RAISE = { kind: 'raise-feature-level', level: 3, validateOnly: false };
-
-it('drops no message of a classic queue once the feature level is raised, unless the policy names classic queues', () =>
-  routingStory({ nodes: 1, settings: ['feature.level.initial=2'] }, async ({ cluster, connect, ok, rig, routing }) => {
+it('drops no message of a classic queue, unless the policy names classic queues', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, connect, ok, rig, routing }) => {
     const client = connect(1);
     const definition = { 'delivery-limit': 0 };
     await ok(routing().setPolicy('/', { name: 'all', pattern: '^all', applyTo: 'queues', priority: 0, definition }));
@@ -20,9 +18,6 @@ it('drops no message of a classic queue once the feature level is raised, unless
       dead: {},
     };
     for (const [name, given] of Object.entries(queues)) await client.queue(name, given);
-    expect(cluster.image().topicsByName.get('all-classic').configs.get('queue.delivery.limit')).toBe('1');
-    await cluster.wait(rig.node().commands().submit(RAISE, 5000));
-    await cluster.run(100);
     await client.queue('all-exclusive', {}, { exclusive: true });
     const names = ['all-classic', 'all-exclusive', 'all-quorum', 'all-routed', 'named'];
     for (const name of names) {

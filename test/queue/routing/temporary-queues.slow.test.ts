@@ -198,12 +198,6 @@ it('a burst of changes reaches the controller a part at a time, which leaves roo
     expect(most).toBe(128);
   }));
 
-it('below feature level 3 every node has the entry when the declaration returns', () =>
-  routingStory({ settings: ['feature.level.initial=2'] }, async ({ connect, table }) => {
-    const name = await replyQueue(connect(2));
-    expect([name.length, table(3).queues.has(name)]).toEqual([30, true]);
-  }));
-
 it("STOMP's temporary queue gets a reply from another node before the table lists it", async () => {
   const { cluster, connect } = await stomp.start(3);
   const [caller, server] = [await connect(1), await connect(2)];

@@ -224,13 +224,6 @@ it('an unused transaction holds back no reader, and ends within seconds without 
     expect(ids.reduce((sum, { image }) => sum + image.size, 0)).toBeLessThanOrEqual(3);
   }));
 
-it('nothing is begun ahead below feature level 5', () =>
-  story({ nodes: 1, settings: ['feature.level.initial=4'] }, async ({ commit, outcomes, open, warmUp }) => {
-    await warmUp();
-    expect(open()).toEqual([]);
-    expect(await outcomes(['x', 'y', 'z'].map((value) => commit(value)))).toEqual(['ok', 'ok', 'ok']);
-  }));
-
 it('a topic can be deleted, recreated and grown under a transaction that is begun ahead', () =>
   story({}, async ({ cluster, rig, ok, commit, open, ready, warmUp }) => {
     const admin = new AdminClient(cluster.client('operator'));

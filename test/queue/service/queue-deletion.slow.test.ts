@@ -30,11 +30,9 @@ function delayCommand(node): () => Promise<unknown> {
   return () => send();
 }
 
-describe.each([2, 3])('at feature level %i', (level) => {
-  const options = { settings: [`feature.level.initial=${level}`] };
-
+describe('a conditional deletion', () => {
   it('if-empty either fails or leaves a racing publish to the alternate exchange', () =>
-    routingStory(options, async ({ cluster, connect, ok }) => {
+    routingStory({}, async ({ cluster, connect, ok }) => {
       const [sender, cleaner] = [connect(1), connect(2)];
       await sender.exchange('lost', 'fanout');
       await sender.exchange('x', 'direct', { arguments: { 'alternate-exchange': 'lost' } });
@@ -56,7 +54,7 @@ describe.each([2, 3])('at feature level %i', (level) => {
     }));
 
   it('a rejected message reaches its target, however its queue is deleted next', () =>
-    routingStory(options, async ({ cluster, connect, ok, rig, routing }) => {
+    routingStory({}, async ({ cluster, connect, ok, rig, routing }) => {
       await connect(1).queue('dead');
       const deletions = {
         auto: () => undefined,
@@ -178,10 +176,10 @@ it('a seal and its removal survive a restart from a checkpoint', () =>
     };
     await ok(rig.send('q', 'a'));
     const seal = encodeSeal({ attempt: 'a', messages: 0, partitions: 1 });
-    (await leader()).setSeal(seal, true);
+    (await leader()).setSeal(seal);
     const second = await restart();
     expect(sealOf(cluster, 'q', 0)).toEqual(Uint8Array.from(seal));
-    second.setSeal(null, true);
+    second.setSeal(null);
     expect((await restart()).seal).toBeNull();
   }));
 

@@ -167,16 +167,6 @@ it('a refused message does not fail its batch, and every call is authorized', ()
     expect(queues.list()).toEqual([]);
   }));
 
-it('nothing is relayed at feature level 1', () =>
-  tell({ settings: ['feature.level.initial=1'] }, async (stage) => {
-    await stage.topic('plain', { partitions: 1 });
-    const { cluster } = stage;
-    await cluster.run(100);
-    const queues = cluster.node((cluster.leader('plain', 0) % 3) + 1).node.queues.internal;
-    const results = await cluster.wait(Promise.all([queues.declare('jobs'), queues.publish('plain', { value: null })]));
-    expect(results).toMatchObject([{ code: 'unsupported' }, { code: 'unsupported' }]);
-  }));
-
 it('a waiting consumer gets a relayed message in the round that commits it', () =>
   story({}, async ({ cluster, send, consume, declare }) => {
     const [, edge] = await declare();

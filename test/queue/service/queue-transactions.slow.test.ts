@@ -368,7 +368,7 @@ it('a prepared ack outlasts its lock, its consumer, a purge, reclaim and a failo
     for (let count = 0; count < 12; count += 1) await ok(other.publish('', 'in', 'x'.repeat(600_000)));
     const { decide, result } = await prepare(client, [send('out')], held);
     const queue = rig.node(leader).queueEngine.leader(partitionOf('in')).subscription('');
-    expect(await cluster.wait(queue.purge(['ready', 'acquired']))).toBe(12);
+    expect(await cluster.wait(queue.bulk.discard(queue.partition.logEnd, ['ready', 'acquired'], 'purged'))).toBe(12);
     expect(await cluster.wait(queue.delete([held.receipt.offset]))).toEqual(['stale']);
     expect(await cluster.wait(queue.settle([held.receipt], { kind: 'release' }))).toEqual(['stale']);
     await cluster.wait(client.session.close());
@@ -490,23 +490,6 @@ it('a backup holds a decided transaction wholly, and an undecided one not at all
     expect([await counts('in', target), await counts('out', target)]).toEqual([{ ready: 1 }, { ready: 1 }]);
     expect(await target.values('out')).toEqual(['decided']);
   }));
-
-it('below feature level 4 a session sends and then settles, and the queue service refuses', () =>
-  story(
-    { nodes: 1, settings: ['feature.level.initial=3'] },
-    async ({ cluster, connect, ok, rig, input, commit, counts }) => {
-      const client = connect();
-      expect(await ok(commit(client, [send('out'), send('nowhere')], await input(client)))).toEqual([
-        'routed',
-        'unroutable',
-      ]);
-      const refused = commit(client, [send('out'), send('out', 'x'.repeat(20_000))], await input(client));
-      expect(await cluster.wait(refused)).toMatchObject(failure('too-large', 'partial'));
-      expect([await counts('in'), await counts('out')]).toEqual([{ acquired: 1 }, { ready: 2 }]);
-      expect(await rig.queues.commit({ sends: [], settlements: [] })).toMatchObject(failure('unsupported'));
-      expect(cluster.image().topicsByName.has(TRANSACTIONS_TOPIC)).toBe(false);
-    },
-  ));
 
 it('a cluster that is too small for a coordinator commits only what may be split', () =>
   story(

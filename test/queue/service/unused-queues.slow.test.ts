@@ -130,16 +130,16 @@ it("a late delete misses the jobs of later queues that have a deleted tube's num
   expect([...decodeImage(encodeImage(node.image())).image.idBases]).toEqual([...node.image().idBases]);
 });
 
-it.each([4, 5])('a restore at level %i keeps, if it can, where the ids of deleted tubes ended', async (level) => {
+it('a restore keeps where the ids of deleted tubes ended', async () => {
   const { cluster, simulation, node, emptyTube } = await start(1);
   await emptyTube('t');
   await cluster.advanceTime('1m');
   const bases = [...node.image().idBases];
   expect(bases).toHaveLength(1);
   const backup = await Backup.of({ cluster: simulation });
-  const target = await backup.replacement({ settings: [`feature.level.initial=${level}`] });
+  const target = await backup.replacement();
   await backup.restore(target);
-  expect([...target.cluster.image().idBases]).toEqual(level === 5 ? bases : []);
+  expect([...target.cluster.image().idBases]).toEqual(bases);
 });
 
 it('a producer group without half messages stops counting after a week', async () => {

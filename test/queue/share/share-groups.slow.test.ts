@@ -4,7 +4,7 @@ import { startCluster } from '../../../chaos/testing.ts';
 import { GroupAdmin, groupLag, QuotaAdmin, TransactionalProducer } from '../../../src/client/index.ts';
 import { API_TABLE } from '../../../src/kafka-wire/index.ts';
 import { offset as toOffset, seededRandom } from '../../../raft/index.ts';
-import { ACCEPT, nameOf, REJECT, RELEASE, RENEW, ShareMember } from '../../rigs/share-member.ts';
+import { ACCEPT, REJECT, RELEASE, RENEW, ShareMember } from '../../rigs/share-member.ts';
 import { seedRange } from '../../seed.ts';
 
 const SETTINGS = { 'offsets.topic.num.partitions': 1 };
@@ -182,16 +182,6 @@ describe('a share group on a plain topic', () => {
     const startedAt = cluster.now();
     await member.take(10);
     expect(cluster.now() - startedAt).toBeGreaterThan(3000);
-  });
-
-  it('is refused below feature level 2', async () => {
-    const cluster = await start({ settings: { ...SETTINGS, 'feature.level.initial': 1 }, group: {} });
-    const member = new ShareMember(cluster, 'one');
-    expect(nameOf((await member.heartbeat()).errorCode)).toBe('UNSUPPORTED_VERSION');
-    await expect(cluster.until(new GroupAdmin(member.client).describe('g'))).rejects.toThrow('GROUP_ID_NOT_FOUND');
-    await cluster.until(cluster.admin.raiseFeatureLevel(2));
-    await cluster.pass(100);
-    await member.join();
   });
 });
 

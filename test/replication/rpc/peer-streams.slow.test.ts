@@ -1,34 +1,21 @@
-/** A node still serves every stream method of release 6705bef3, and survives requests of the wrong shape on each. */
+/** A node serves every stream method that the last release calls, and survives requests of the wrong shape on each. */
 import { expect, it } from 'vitest';
 import { tell } from '../../rigs/story.ts';
 
 const RELEASED = [
-  'publish consume read groups unsubscribe stats settle cancel kick purge pause peek find trace half-decide',
-  'forward forward-settled redrive-end redrive-list redrive-mark',
+  'publish consume read groups unsubscribe stats settle cancel kick pause peek find trace half-decide',
+  'forward forward-settled redrive-end redrive-list redrive-mark-once',
   'routing-presence routing-status routing-applied routing-counts routing-enqueue',
   'rocketmq-group rocketmq-commit rocketmq-committed rocketmq-await-reply rocketmq-reply',
   'rocketmq-pull rocketmq-extent rocketmq-at-time rocketmq-message rocketmq-search',
+  'routing-flush routing-read-stream routing-stream-counts',
+  'history-bounds history-list history-replay history-erase history-unblock permits bulk-begin bulk-step returning',
+  'rocketmq-progress rocketmq-stored rocketmq-reset rocketmq-list-groups rocketmq-all-offsets rocketmq-delete-group',
 ].flatMap((names) => names.split(' '));
-const ADDED = [
-  'routing-flush',
-  'routing-read-stream',
-  'routing-stream-counts',
-  'history-bounds',
-  'history-list',
-  'history-replay',
-  'history-erase',
-  'history-unblock',
-  'permits',
-  'bulk-begin',
-  'bulk-step',
-  'redrive-mark-once',
-  'returning',
-  ...['progress', 'stored', 'reset', 'list-groups', 'all-offsets', 'delete-group'].map((name) => `rocketmq-${name}`),
-];
 
 const JUNK = [null, 7, 'text', [], {}, { group: '' }, Buffer.from('bytes')];
 
-it('serves the released and the added methods, whatever a peer sends to them', () =>
+it('serves the released methods, whatever a peer sends to them', () =>
   tell({ settings: ['protocols=rocketmq'] }, async (stage) => {
     const { cluster } = stage;
     await stage.topic('jobs', { configs: { 'queue.mode': 'queue' } });
@@ -37,7 +24,7 @@ it('serves the released and the added methods, whatever a peer sends to them', (
     const { node } = cluster.node(cluster.numbers().find((number) => number !== leader));
     const target = { topicId: node.image().topicsByName.get('jobs').id, partition: 0 };
     const unsupported = new Set<string>();
-    for (const name of [...RELEASED, ...ADDED]) {
+    for (const name of RELEASED) {
       for (const junk of JUNK) {
         const onEnd = ({ code }) => code === 'unsupported' && unsupported.add(name);
         const stream = node.rpc.streams.open(leader, { name }, junk, { onEnd }, target);
@@ -76,10 +63,9 @@ const SAMPLES = [
     { kind: 'bury', priority: 1 },
   ].map(settle),
   ['cancel', { group: '', offset: 0, states: ['ready'] }],
-  ...['kick', 'peek'].flatMap((name) => [
-    [name, { group: '', offset: 0 }],
-    [name, { group: '', state: 'delayed', max: 1 }],
-  ]),
+  ['kick', { group: '', offset: 0 }],
+  ['peek', { group: '', offset: 0 }],
+  ['peek', { group: '', state: 'delayed', max: 1 }],
   ['pause', { group: '', durationMs: 1 }],
   ['find', { key: Buffer.from('k'), max: 1 }],
   ['trace', 0],
@@ -91,12 +77,11 @@ const SAMPLES = [
     { kind: 'take', count: 1 },
     { kind: 'acquire', offset: 0 },
     { kind: 'adopt', receipt: RECEIPT },
-    { kind: 'close', seen: [0], release: true, holdings: { held: [RECEIPT], settling: [RECEIPT], release: true } },
+    { kind: 'close', holdings: { held: [RECEIPT], settling: [RECEIPT], release: true } },
   ],
   ['history-bounds', { group: '' }],
   ['history-list', { ...FINISHED, before: { time: 10 ** 14, offset: 0 }, bytesMax: 1000 }],
-  ['history-replay', { ...FINISHED, start: 0, end: 999, offsets: [0], again: true, dryRun: false }],
-  ['history-erase', { group: '' }],
+  ['history-replay', { ...FINISHED, start: 0, end: 999, offsets: [0], again: true, dryRun: false, run: 1 }],
   ['history-erase', { group: '', run: 'abcdefghijkl' }],
   [
     'permits',
@@ -120,7 +105,6 @@ const SAMPLES = [
   ['rocketmq-message', 0],
   ['rocketmq-search', { key: 'k', begin: 0, end: 1, max: 1, searchedBytesMax: 1, foundBytesMax: 1 }],
   ['redrive-list', { from: 0, end: 9, max: 1, offsets: [0], filter: '' }],
-  ['redrive-mark', [0]],
   ['redrive-mark-once', { run: 'r', number: 1, offsets: [0], skipped: 0, from: 1, end: 9 }],
   ['bulk-step', { group: '', action: 'delayed', id: 0, run: 'r', from: { next: 0, end: 1, count: 0 } }],
   ['forward-settled', { id: { group: '', term: 1, sequence: 1 }, target: { topicId: 't', partition: 0 } }],

@@ -61,7 +61,7 @@ const TYPES: Readonly<Record<Kind, number>> = {
 };
 const KINDS = new Map<number, Kind>(Object.entries(TYPES).map(([kind, type]) => [type, kind as Kind]));
 
-/** Kafka's record with a tagged field of our own, which other readers skip. Written from feature level 5. */
+/** Kafka's record with a tagged field of our own, which other readers skip. */
 const EPOCH_VALUE = {
   ...consumerGroupMetadataValue,
   fields: { ...consumerGroupMetadataValue.fields, emptySince: 'int64 tag 10000 = -1' },

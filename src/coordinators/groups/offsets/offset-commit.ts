@@ -10,7 +10,6 @@ import { ERROR_CODES, isFar } from '../../../kafka-wire/index.ts';
 import type { OffsetCommitRequest, OffsetCommitResponse } from '../../../kafka-wire/index.ts';
 import { admitOffsets } from './commit-admission.ts';
 import type { CommitAdmission } from './commit-admission.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { CommittedOffset } from '../coordinator-record.ts';
 import { offsetRecord } from '../coordinator-record.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
@@ -50,8 +49,6 @@ function commitRecords(
   const committedAt = partition.options.clock.wallNow();
   const wanted = request.retentionTimeMs >= 0 ? committedAt + request.retentionTimeMs : null;
   const expiresAt = wanted === null ? null : Math.min(wanted, Number.MAX_SAFE_INTEGER);
-  // Older releases read an expiry only from a format that has no topic id.
-  const keepsTopicId = expiresAt === null || (partition.options.featureLevel?.() ?? 0) >= FeatureLevel.V8;
   // Of a partition that is named twice the last offset counts.
   const records = new Map<string, KeyValueRecord>();
   for (const topic of request.topics) {
@@ -61,7 +58,6 @@ function commitRecords(
       // A RocketMQ group stays one when an operator's tool moves it.
       const keepsMark =
         request.memberId === '' &&
-        (partition.options.featureLevel?.() ?? 0) >= FeatureLevel.V5 &&
         isRocketMqOffset(partition.image.offset(request.groupId, resolved.name, asked.partitionIndex));
       const value: CommittedOffset = {
         offset: asked.committedOffset,
@@ -69,7 +65,7 @@ function commitRecords(
         metadata: asked.committedMetadata || (keepsMark ? ROCKETMQ_MARK : ''),
         committedAt,
         expiresAt,
-        topicId: keepsTopicId ? resolved.id : null,
+        topicId: resolved.id,
         lossTerm: coordinator.lossTermOf(resolved.id, asked.partitionIndex),
       };
       const record = offsetRecord(codec, request.groupId, resolved.name, asked.partitionIndex, value);

@@ -13,15 +13,14 @@
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { WireCodec } from '../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group-state.ts';
 import type { CoordinatorImage, NamedOffset, RecordName } from '../coordinator-image.ts';
 import type { Group } from '../classic/group-state.ts';
 import { consumerSubscription, groupSubscription } from '../classic/subscription.ts';
 
-/** The metadata of an offset that a RocketMQ consumer has committed. Written from feature level 5 on. */
+/** The metadata of an offset that a RocketMQ consumer has committed. */
 export const ROCKETMQ_MARK = 'rocketmq';
-/** The metadata of an offset that was reset, until a RocketMQ consumer has followed. Written from feature level 3 on. */
+/** The metadata of an offset that was reset, until a RocketMQ consumer has followed. */
 export const RESET_MARK = 'rocketmq-reset';
 
 export function isRocketMqOffset(stored: { readonly metadata: string } | null): boolean {
@@ -31,9 +30,9 @@ export function isRocketMqOffset(stored: { readonly metadata: string } | null): 
 /** A coordinator learns of an upgrade later than the controller, and its clock may be ahead. */
 const UPGRADE_MARGIN_MS = 3_600_000;
 
-/** It may be from below feature level 5. */
+/** It may have been committed before offsets were marked. */
 export function predatesMark(image: MetadataImage, { committedAt }: NamedOffset): boolean {
-  return image.featureLevel < FeatureLevel.V5 || committedAt < image.upgradedAt + UPGRADE_MARGIN_MS;
+  return committedAt < image.upgradedAt + UPGRADE_MARGIN_MS;
 }
 
 /** It has nothing that only a Kafka client sends. */
@@ -42,7 +41,7 @@ export function isBareOffset({ metadata, leaderTerm, expiresAt }: NamedOffset): 
 }
 
 /**
- * Offsets from below feature level 5 have no mark, nor have those that a Kafka tool sets for a new group. So the group and the topic
+ * Offsets that predate the mark have none, nor have those that a Kafka tool sets for a new group. So the group and the topic
  * count too: RocketMQ's clients create their topics with subscriptions.
  */
 export function suggestsRocketMq(

@@ -1,7 +1,6 @@
 /** Finds the share group that a request names. A group id belongs to one kind of group at a time. */
 import { errorCode } from '../../../kafka-wire/index.ts';
 import type { ErrorName } from '../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
 import type { GroupCoordinator } from '../group-coordinator.ts';
 import type { ShareGroup } from './share-groups.ts';
@@ -16,11 +15,6 @@ export const SUCCESS: Failure = { errorCode: 0, errorMessage: null };
 export function failure(error: ErrorName | number, errorMessage: string | null = null): Failure {
   return { errorCode: typeof error === 'number' ? error : errorCode(error), errorMessage };
 }
-
-export const SHARE_GROUPS_DISABLED = failure(
-  'UNSUPPORTED_VERSION',
-  `Share groups need feature level ${FeatureLevel.V2}. Run "flotilla cluster upgrade".`,
-);
 
 export interface FoundShareGroup<Group = ShareGroup> {
   readonly partition: CoordinatorPartition;
@@ -46,7 +40,6 @@ export function findOrReserveShareGroup(
 }
 
 function findId(coordinator: GroupCoordinator, groupId: string): FoundShareGroup<ShareGroup | null> | Failure {
-  if (coordinator.options.image().featureLevel < FeatureLevel.V2) return SHARE_GROUPS_DISABLED;
   const found = coordinator.find(groupId, false);
   if (found.kind === 'refused') return failure(found.error);
   const { partition } = found;

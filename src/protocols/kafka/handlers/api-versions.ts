@@ -5,7 +5,6 @@
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { featuresAt } from './features.ts';
 
 /** First version that may show a lowest level of 0. */
@@ -37,7 +36,7 @@ export function apiVersionsHandler(served: readonly ApiHandler[], featureLevel: 
         maxVersion: maxLevel,
       })),
       // Only the feature level changes, and it only rises.
-      finalizedFeaturesEpoch: featureLevel() - FeatureLevel.Base,
+      finalizedFeaturesEpoch: featureLevel() - 1,
       finalizedFeatures: features
         .filter(({ level }) => level > 0)
         .map(({ name, level }) => ({ name, maxVersionLevel: level, minVersionLevel: level })),

@@ -3,13 +3,7 @@ import { millis } from '../../../../raft/index.ts';
 import { noAnswer } from '../../../cluster/controller/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
 import type { ErrorName, UpdateFeaturesRequest } from '../../../kafka-wire/index.ts';
-import {
-  describeLevels,
-  FEATURE_NAME,
-  FeatureLevel,
-  supportsLevel,
-  THIS_SOFTWARE,
-} from '../../../platform/feature-level/index.ts';
+import { describeLevels, FEATURE_NAME, supportsLevel, THIS_SOFTWARE } from '../../../platform/feature-level/index.ts';
 import type { LevelRange } from '../../../platform/feature-level/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
@@ -27,18 +21,15 @@ const FIXED_FEATURES: readonly Feature[] = [
   { name: 'group.version', minLevel: 0, maxLevel: 1, level: 1 },
   // New clients let leaders add partitions to their transactions, and take a new epoch with each (KIP-890).
   { name: 'transaction.version', minLevel: 0, maxLevel: 2, level: 2 },
+  { name: 'share.version', minLevel: 0, maxLevel: 1, level: 1 },
 ];
-
-/** Follows the feature level: 1 from level 2 on. */
-const SHARE_FEATURE = 'share.version';
 
 /** Upgrade, safe downgrade, unsafe downgrade. */
 const UPGRADE_TYPES: readonly number[] = [1, 2, 3];
 
 export function featuresAt(level: number): readonly Feature[] {
   const { minLevel, maxLevel } = THIS_SOFTWARE;
-  const share = { name: SHARE_FEATURE, minLevel: 0, maxLevel: 1, level: level >= FeatureLevel.V2 ? 1 : 0 };
-  return [{ name: FEATURE_NAME, minLevel, maxLevel, level }, ...FIXED_FEATURES, share];
+  return [{ name: FEATURE_NAME, minLevel, maxLevel, level }, ...FIXED_FEATURES];
 }
 
 export interface UpdateFeaturesOptions extends Pick<TopicAdminOptions, 'commands' | 'untilApplied'> {

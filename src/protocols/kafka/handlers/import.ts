@@ -6,7 +6,6 @@ import type { ImportOwner } from '../../../cluster/metadata/index.ts';
 import { API_TABLE, errorCode, ZERO_UUID } from '../../../kafka-wire/index.ts';
 import type { Decoded, Encodable, ErrorName } from '../../../kafka-wire/index.ts';
 import type { ImportOutcome } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { findPartition, RESERVED_TOPICS } from './broker-view.ts';
@@ -35,22 +34,11 @@ const failure = (name: ErrorName, errorMessage: string | null = null): Failure =
 });
 const ownerOf = (restoreId: string): ImportOwner => ({ kind: 'restore', name: restoreId });
 
-/** An older controller would drop the owner, and create writable topics. */
-const NEEDS_UPGRADE = failure(
-  'UNSUPPORTED_VERSION',
-  `a restore needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``,
-);
-
 export function importHandlers(broker: BrokerView, admin: TopicAdminOptions): readonly ApiHandler[] {
-  const isUpgraded = (): boolean => broker.image().featureLevel >= FeatureLevel.V3;
   return [
-    apiHandler(API_TABLE.importCreate, async (request) =>
-      respond(isUpgraded() ? await create(admin, request) : { ...NEEDS_UPGRADE, topics: [] }),
-    ),
+    apiHandler(API_TABLE.importCreate, (request) => create(admin, request).then(respond)),
     apiHandler(API_TABLE.importAppend, (request) => append(broker, request).then(respond), { pipelined: true }),
-    apiHandler(API_TABLE.importFinish, async (request) =>
-      respond(isUpgraded() ? await finish(admin, request) : { ...NEEDS_UPGRADE, topics: [] }),
-    ),
+    apiHandler(API_TABLE.importFinish, (request) => finish(admin, request).then(respond)),
     apiHandler(API_TABLE.importList, () => {
       const topics = [...broker.image().topicsById.values()].flatMap(({ name, id, partitions, importing }) =>
         importing === undefined

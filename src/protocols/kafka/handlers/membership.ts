@@ -7,7 +7,6 @@ import { hasVote } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { API_TABLE, errorCode, ZERO_UUID } from '../../../kafka-wire/index.ts';
 import type { ErrorName, RemoveRaftVoterRequest } from '../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { resultCode } from './topic-admin.ts';
@@ -37,13 +36,11 @@ function unanswered(outcome: Parameters<typeof noAnswer>[0]): Result {
   return { errorCode: code, errorMessage: message };
 }
 
-function invalidChange({ clusterId, featureLevel }: MetadataImage, request: VoterRequest): Result | null {
+function invalidChange({ clusterId }: MetadataImage, request: VoterRequest): Result | null {
   if (request.clusterId !== null && request.clusterId !== clusterId)
     return failure('INCONSISTENT_CLUSTER_ID', `the request is for another cluster; this one is ${clusterId}`);
   if (request.voterId < 0) return failure('INVALID_REQUEST', `voter id ${request.voterId} is negative`);
-  // At level 1 the controller may be an older release, which cannot read the command.
-  if (featureLevel >= FeatureLevel.V2) return null;
-  return failure('UNSUPPORTED_VERSION', 'voter changes need feature level 2; run `flotilla cluster upgrade` first');
+  return null;
 }
 
 /** The listeners of AddRaftVoter are ignored: a node's address comes from its registration. */

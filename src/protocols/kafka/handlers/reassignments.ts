@@ -10,7 +10,6 @@ import type {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
 } from '../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { resultCode } from './topic-admin.ts';
@@ -39,12 +38,6 @@ async function alter(
     allowReplicationFactorChange,
     responses: [],
   });
-  // At level 1 the controller may be an older release, which cannot read the command.
-  if (options.image().featureLevel < FeatureLevel.V2)
-    return failure(
-      errorCode('UNSUPPORTED_VERSION'),
-      'reassignment needs feature level 2; run `flotilla cluster upgrade` first',
-    );
   const partitions = topics.flatMap((topic) =>
     topic.partitions.map(({ partitionIndex, replicas }) => ({
       topic: topic.name,

@@ -8,7 +8,6 @@ import { restoreGroup } from '../../../coordinators/groups/index.ts';
 import type { GroupCoordinator } from '../../../coordinators/groups/index.ts';
 import { API_TABLE, RESTORE_LIMITS } from '../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Security } from '../../../security/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
@@ -29,21 +28,14 @@ export function restoreHandlers(
 ): readonly ApiHandler[] {
   return [
     apiHandler(API_TABLE.restoreMetadata, async (request, { caller }) => {
-      const refused = refuse(admin, request, !authorizer.enabled || authorizer.isSuperUser(caller));
+      const refused = refuse(request, !authorizer.enabled || authorizer.isSuperUser(caller));
       return respond(refused === null ? await submit(admin, request) : { ...refused, skipped: [] });
     }),
     apiHandler(API_TABLE.restoreGroup, async (request) => respond(await restoreGroup(groups, request))),
   ];
 }
 
-function refuse(
-  admin: TopicAdminOptions,
-  { records, nextProducerId }: Request,
-  mayAddAcls: boolean,
-): ItemStatus | null {
-  // An older controller would not understand the command.
-  if (admin.image().featureLevel < FeatureLevel.V3)
-    return itemError('UNSUPPORTED_VERSION', 'a restore needs feature level 3: run `flotilla cluster upgrade`');
+function refuse({ records, nextProducerId }: Request, mayAddAcls: boolean): ItemStatus | null {
   const { items, bytes } = RESTORE_LIMITS;
   if (records.length > items || records.reduce((sum, { record }) => sum + record.length, 0) > bytes)
     return itemError('INVALID_REQUEST', `one request restores at most ${items} records and ${bytes} bytes`);

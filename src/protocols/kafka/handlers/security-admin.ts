@@ -5,7 +5,6 @@ import type { ItemResult, Outcome, SecurityCommand } from '../../../cluster/cont
 import type { SecurityImage } from '../../../cluster/metadata/index.ts';
 import { errorCode } from '../../../kafka-wire/index.ts';
 import type { ErrorName } from '../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { resultCode } from './topic-admin.ts';
 import type { TopicAdminOptions } from './topic-admin.ts';
 
@@ -35,11 +34,6 @@ export async function submitItems<Item extends object, Value = null>(
   const valid = items.filter((item): item is Item => !isError(item));
   const failAll = (status: ItemStatus): readonly ItemStatus[] => items.map((item) => (isError(item) ? item : status));
   if (valid.length === 0) return items.filter(isError);
-  // A controller of the first release would not understand the command.
-  if (admin.image().featureLevel < FeatureLevel.V2)
-    return failAll(
-      itemError('UNSUPPORTED_VERSION', 'this request needs feature level 2: run `flotilla cluster upgrade`'),
-    );
   const outcome: Outcome<SecurityCommand> = await admin.commands.submit(commandOf(valid), COMMAND_TIMEOUT);
   if (outcome.kind !== 'answer') {
     const { code, message } = noAnswer(outcome);

@@ -13,7 +13,7 @@ const CANNOT_OPEN: ShareError = { error: 'INVALID_SHARE_SESSION_EPOCH', message:
 
 export function shareAcknowledgeHandler(broker: BrokerView, sessions: ShareSessions): ApiHandler {
   return apiHandler(API_TABLE.shareAcknowledge, async (request, context) => {
-    const admitted = admitShareRequest(broker, request, context);
+    const admitted = admitShareRequest(request, context);
     if ('error' in admitted) return respond(refused(admitted));
     const session = request.shareSessionEpoch === OPEN_EPOCH ? CANNOT_OPEN : sessions.begin(admitted, context);
     if ('error' in session) return respond(refused(session));

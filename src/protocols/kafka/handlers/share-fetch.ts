@@ -35,7 +35,7 @@ interface Fetched extends SharePartitionId {
 
 export function shareFetchHandler(broker: BrokerView, sessions: ShareSessions, limits: FetchLimits): ApiHandler {
   return apiHandler(API_TABLE.shareFetch, async (request, context) => {
-    const admitted = admitShareRequest(broker, request, context);
+    const admitted = admitShareRequest(request, context);
     if ('error' in admitted) return respond(refused(admitted));
     const isGone = context.isGone?.() === true;
     // It has no acknowledgements, and the member may have opened its session on a new connection.

@@ -4,11 +4,9 @@
  * An unknown topic id fails only its partition, with UNKNOWN_TOPIC_ID. Kafka fails the whole request.
  */
 import { isHalfTopic, shareConfig } from '../../../cluster/metadata/index.ts';
-import { SHARE_GROUPS_DISABLED } from '../../../coordinators/groups/index.ts';
 import { errorCode } from '../../../kafka-wire/index.ts';
 import type { ShareAcknowledgeRequest } from '../../../kafka-wire/index.ts';
 import type { Partition } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { invalidAcknowledgements, NOT_LEADER, unlessLate } from '../../../queue/share/index.ts';
 import type { AcknowledgementBatch, ShareError } from '../../../queue/share/index.ts';
 import type { RequestContext } from '../server/index.ts';
@@ -43,14 +41,11 @@ export function errorFields(error: ShareError | null): { errorCode: number; erro
 
 /** Checks the request as a whole, before it touches a session. */
 export function admitShareRequest(
-  broker: BrokerView,
   { groupId, memberId, shareSessionEpoch, topics }: ShareAcknowledgeRequest,
   { access }: RequestContext,
 ): SessionRequest | ShareError {
   if (access?.denies('read', 'group', groupId ?? '') === true)
     return { error: 'GROUP_AUTHORIZATION_FAILED', message: null };
-  if (broker.image().featureLevel < FeatureLevel.V2)
-    return { error: 'UNSUPPORTED_VERSION', message: SHARE_GROUPS_DISABLED.errorMessage };
   if (!groupId || groupId.length > ID_LENGTH_MAX)
     return invalidRequest(`GroupId must have 1 to ${ID_LENGTH_MAX} characters.`);
   if (!memberId || memberId.length > ID_LENGTH_MAX)

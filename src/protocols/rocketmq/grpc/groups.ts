@@ -1,7 +1,6 @@
 /** A consumer group as a subscription of the queue engine: what it consumes, where it starts, and where its dead letters go. */
 import { queueMode, subscriptionConfigs, topicConfig } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Source, StartPosition } from '../../../queue/service/index.ts';
 import { reportIgnored } from '../ignored.ts';
 import { deadLetterTopicOf, topicOf } from '../names.ts';
@@ -68,11 +67,6 @@ async function setDeadLetterTopic(
   const target = await topics.ensure(deadLetterTopicOf(group), 'write', 1);
   if (target.kind === 'error') return refusalOf(target);
   const { name } = target.value;
-  // Below level 3 a subscription has no configs of its own.
-  if (node.image().featureLevel < FeatureLevel.V3) {
-    const configured = await topics.configureGroup(group, [{ key: DEAD_LETTER_TOPIC, value: name }]);
-    return configured.kind === 'ok' ? null : refusalOf(configured, { invalid: Code.ILLEGAL_CONSUMER_GROUP });
-  }
   const subscribed = await node.operations.internal.run('subscribe', source, {
     start: startOf(node.image(), source),
     configs: {

@@ -1,5 +1,4 @@
 /** The table of `mqadmin brokerStatus` and `clusterList`. Clients see one broker, so it adds up the remoting ports of all nodes. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { RollingCount } from '../../../queue/rocketmq/pull/index.ts';
 import { defineMethod } from '../../../replication/rpc/index.ts';
 import { VERSION as FLOTILLA_VERSION } from '../../../version.ts';
@@ -30,7 +29,7 @@ interface NodeStatus {
   readonly diskRatio: number | null;
 }
 
-/** Needs feature level 3. `mqadmin` waits 3 s. */
+/** `mqadmin` waits 3 s. */
 const NODE_STATUS = defineMethod<null, NodeStatus>('rocketmq.status', { timeoutMs: 1500 });
 
 class MessageCount {
@@ -79,12 +78,12 @@ export class BrokerStatus {
   /** Nodes that do not respond are named and left out, because operators need the rest most during a failure. */
   async table(): Promise<Record<string, string>> {
     const self = this.#node.options.config.node;
-    const { brokers, featureLevel } = this.#node.image();
+    const { brokers } = this.#node.image();
     const nodes = [...new Set([self, ...brokers.keys()])].sort((left, right) => left - right);
     const statuses = await Promise.all(
       nodes.map(async (node) => {
         if (node === self) return this.#own();
-        return featureLevel < FeatureLevel.V3 ? undefined : (await this.#node.rpc.call(node, NODE_STATUS, null)).value;
+        return (await this.#node.rpc.call(node, NODE_STATUS, null)).value;
       }),
     );
     const known = statuses.filter((status) => status !== undefined);

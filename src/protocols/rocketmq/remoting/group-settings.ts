@@ -9,7 +9,6 @@ import { DELAY_LEVELS_MS } from '../../../message/index.ts';
 import { OK } from '../../../queue/service/index.ts';
 import type { Result } from '../../../queue/service/index.ts';
 import { durationsOf } from '../../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { reportIgnored } from '../ignored.ts';
 import { deadLetterTopicOf, topicOf } from '../names.ts';
 import type { NodeServices } from '../../index.ts';
@@ -168,11 +167,11 @@ export async function applyGroupSettings(
   group: string,
   settings: JsonObject,
 ): Promise<Result> {
-  const { groupConfigs, featureLevel } = node.image();
+  const { groupConfigs } = node.image();
   const { changes, ignored } = planOf(settings, groupConfigs.get(group));
   // A group with only default settings would leave no trace for `getConsumerConfig`.
   const isUnknown = changes.length + ownConfigKeys(group, groupConfigs.get(group)).length === 0;
-  if (isUnknown && featureLevel >= FeatureLevel.V3 && client.topics.allowsGroup('alter-configs', group))
+  if (isUnknown && client.topics.allowsGroup('alter-configs', group))
     changes.push({ field: 'groupName', key: ROCKETMQ_GROUP, value: 'true' });
   const isAllowed = changes.length === 0 || !client.access.denies('alter-configs', 'group', group);
   if (!isAllowed)

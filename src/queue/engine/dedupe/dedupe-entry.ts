@@ -18,7 +18,7 @@ export type DedupeEvent =
       readonly time: number;
       readonly duplicates: Duplicates;
     }
-  /** From feature level 4: the transaction of the batch at `base` was aborted, so its messages are finished without a claim. */
+  /** The transaction of the batch at `base` was aborted, so its messages are finished without a claim. */
   | { readonly type: 'aborted'; readonly base: number; readonly end: number }
   /** Later messages have replaced these debounced ones. */
   | { readonly type: 'replaced'; readonly offsets: readonly number[] };

@@ -119,9 +119,8 @@ export class BufferedLine {
   }
 
   #isDirect(a: number, b: number): boolean {
-    const { buffersRows, pageCells } = this.#pager;
-    const isScattered = 2 * (this.#added.rows + this.#deleted.rows) > SCATTERED_PAGES * pageCells;
-    return !buffersRows || this.#main.isAtHand(a, b, isScattered);
+    const isScattered = 2 * (this.#added.rows + this.#deleted.rows) > SCATTERED_PAGES * this.#pager.pageCells;
+    return this.#main.isAtHand(a, b, isScattered);
   }
 
   /** Includes deleted rows. */

@@ -123,8 +123,6 @@ export class Pager {
   loads = 0;
   /** The roots of the trees that nobody uses any more, and that have yet to be freed. */
   discarded: (readonly [id: number, version: number])[] = [];
-  /** Whether a `BufferedLine` may use its buffers, which needs feature level 6. */
-  buffersRows = false;
   #account: DirtyAccount = { pages: 0 };
   readonly #read: (id: number) => Uint8Array | null;
   readonly #pages = new Map<number, Page>();

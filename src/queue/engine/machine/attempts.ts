@@ -48,13 +48,6 @@ export function isSuspect(run: Run, policy: SubscriptionPolicy, failsTogether = 
   return inCompany > 0 && used + run.closes >= deliveryLimit - 1;
 }
 
-/** How often the wait of a waiting suspect has doubled. Below feature level 6, it follows from the deliveries beyond the limit. */
-export function waitDoublings(run: Run, policy: SubscriptionPolicy): number {
-  if (policy.hasAllowances === true) return run.doublings;
-  const beyond = run.attempts - run.requeues - Math.max((limitOf(run, policy) ?? Infinity) - 1, 1);
-  return Math.min(Math.max(beyond, 0), DOUBLINGS_MAX);
-}
-
 /** The wait for being alone. */
 export function isolationMs(doublings: number): number {
   return ISOLATION_WAIT_MS * 2 ** Math.min(doublings, DOUBLINGS_MAX);
@@ -114,15 +107,13 @@ export function countDelivery(
   policy: SubscriptionPolicy,
   ending: Ending,
 ): Uncounted | 'failed' | 'exhausted' {
-  const { hasRequeues = false, hasAllowances = false } = policy;
   const deliveryLimit = limitOf(run, policy);
   const isInCompany = ending === 'interrupted' || ending === 'closed';
-  if (isInCompany && hasAllowances && isSuspect(run, policy)) return 'accompanied';
-  const isAllowance = ending === 'closed' || ending === 'shutdown';
-  if (isAllowance && hasAllowances && deliveryLimit !== null) return ending;
-  if ((isAllowance || ending === 'requeued') && hasRequeues) return 'requeued';
+  if (isInCompany && isSuspect(run, policy)) return 'accompanied';
+  if (ending === 'closed' || ending === 'shutdown') return deliveryLimit === null ? 'requeued' : ending;
+  if (ending === 'requeued') return ending;
   if (deliveryLimit === null) return 'failed';
-  if (ending === 'interrupted' && hasRequeues) return ending;
+  if (ending === 'interrupted') return ending;
   const used = run.attempts - run.requeues;
   // A client that takes one message and leaves also closes on the next, which is alone if it is a suspect or the last one.
   if (ending === 'lost' && deliveryLimit === 1 && isUntried(run)) return 'interrupted';

@@ -61,7 +61,7 @@ export interface MachineConsumerOptions {
 export interface ConsumerStatus {
   /** It has room beyond its credit, and will ask for a message that is ready. */
   readonly hasRoom: boolean;
-  /** With `hasRoom`: how many messages it can hold, in all its partitions. Older nodes do not report it. */
+  /** With `hasRoom`: how many messages it can hold, in all its partitions. */
   readonly capacity?: number | undefined;
   /** It holds messages of other partitions. */
   readonly holdsOthers: boolean;

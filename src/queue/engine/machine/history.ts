@@ -21,7 +21,7 @@ export interface FinishedRun extends Readonly<
   readonly dueAt: number;
   /** From the last delivery to the acknowledgement; 0: not known. */
   readonly runMs: number;
-  /** Null unless they were forwarded, at feature level 4 or later. */
+  /** Null unless they were forwarded, and the row records why. */
   readonly forwardCause: Cause | null;
 }
 
@@ -32,7 +32,7 @@ export interface HistoryPosition {
 }
 
 const ROW_WIDTH = 9;
-/** From feature level 4, the cell of the cause also holds the cause of forwarding and the run time. */
+/** The cell of the cause also holds the cause of forwarding and the run time. */
 const CAUSE_BASE = 128;
 
 function rowOf({

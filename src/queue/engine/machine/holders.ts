@@ -6,7 +6,6 @@
  *  worker.KEY.SESSION.…   key (28 bits)   hash (12)   session (6)   WORKER (6)
  *  receipt.SECONDS.…      hash (46)                                 lock in seconds, 0 for the queue's (6)
  * ```
- * These names need feature level 5.
  */
 import { hashOf } from './run.ts';
 import type { SubscriptionPolicy } from './types.ts';
@@ -18,7 +17,7 @@ export type Mobility =
   /** It comes back with a receipt before its lock ends. */
   | { readonly kind: 'receipt' };
 
-/** A worker leaves a silent node after 12 s. One of release 0.4.0 may take 10 s more to repeat a settlement. */
+/** A worker leaves a silent node after 12 s, and then needs time to repeat its settlements. */
 const WORKER_GRACE_MS = 30_000;
 const GRACE_MAX_MS = 60_000;
 const FIELD = 64;

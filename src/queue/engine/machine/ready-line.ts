@@ -33,7 +33,7 @@ export function earlier(run: Run | null, other: Run | null): Run | null {
 }
 
 export class ReadyLine {
-  /** Rows of (priority, place, last offset). It is empty below feature level 5. */
+  /** Rows of (priority, place, last offset). */
   yielded: Table;
   /** Rows of (priority, last offset). */
   readonly #byOffset: Table | BufferedLine;

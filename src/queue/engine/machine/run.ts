@@ -57,7 +57,7 @@ export const UNCOUNTED_MAX = 2 ** 21 - 1;
 const YIELDS_BIT = 2 ** 9;
 const INTERRUPTIONS_UNIT = 2 ** 10;
 const REQUEUES_UNIT = 2 ** 31;
-/** From feature level 6, one cell holds the attempts in 32 bits, the shutdowns in 3, the doublings in 4 and the closes in 13. */
+/** One cell holds the attempts in 32 bits, the shutdowns in 3, the doublings in 4 and the closes in 13. */
 const ATTEMPTS_BASE = 2 ** 32;
 export const DOUBLINGS_MAX = 2 ** 4 - 1;
 export const CLOSES_MAX = 2 ** 13 - 1;

@@ -1,6 +1,6 @@
 /** Finds the next ready messages that a consumer may get: by order, message group, filter, selector and expiry. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
-import { isSuspect, waitDoublings } from './attempts.ts';
+import { isSuspect } from './attempts.ts';
 import type { Consumers, MachineConsumer } from './consumers.ts';
 import { GroupLookahead } from './group-lookahead.ts';
 import { MessageGroups } from './message-groups.ts';
@@ -137,7 +137,7 @@ export class Selection {
   isSuspect(run: Run, { options: { isolation }, status: { sharesUpTo = -1 } }: MachineConsumer): boolean {
     if (run.attempts + run.shutdowns === 0 || isolation === 'none') return false;
     const { policy } = this.#transitions;
-    return isSuspect(run, policy, isolation === 'batches') && waitDoublings(run, policy) > sharesUpTo;
+    return isSuspect(run, policy, isolation === 'batches') && run.doublings > sharesUpTo;
   }
 
   /** The ready run at or after a position in the delivery order. */

@@ -5,7 +5,6 @@
  * once the changes before it are committed. The host also calls `tick` and then `dispatch` after every input and when
  * `nextTickMs` has passed.
  */
-import { waitDoublings } from './attempts.ts';
 import type { Ending } from './attempts.ts';
 import type { ConsumerLine } from './consumer-line.ts';
 import { Consumers, wantedBy } from './consumers.ts';
@@ -302,8 +301,8 @@ export class SubscriptionMachine extends SubscriptionView {
         if (this.holds(offset, token)) this.#selection.groups?.end(this.state.at(offset)?.key ?? 0);
     if (settlement.kind !== 'release' || settlement.closed === undefined)
       return this.#transitions.settle(receipts, settlement);
-    const { closed: progress, isShutdown, isAlone = false } = settlement;
-    const deliveries = receipts.map((receipt) => ({ ...receipt, progress, isShutdown }));
+    const { closed: progress, isAlone = false } = settlement;
+    const deliveries = receipts.map((receipt) => ({ ...receipt, progress }));
     return this.#transitions.close(deliveries, isAlone);
   }
 
@@ -706,7 +705,7 @@ export class SubscriptionMachine extends SubscriptionView {
     if (run === null) return null;
     const { priority, first: offset, appendedAt } = run;
     if (!this.#selection.isSuspect(run, consumer)) return { priority, offset, appendedAt, isSuspect: false };
-    return { priority, offset, appendedAt, isSuspect: true, doublings: waitDoublings(run, this.policy) };
+    return { priority, offset, appendedAt, isSuspect: true, doublings: run.doublings };
   }
 
   #take(
@@ -729,7 +728,7 @@ export class SubscriptionMachine extends SubscriptionView {
       if (isSuspect) {
         const isOnRequest = consumer.options.isolation === 'on-request';
         const isAccepted = isOnRequest ? acceptsSuspect : consumer.heldCount === 0;
-        const mustBeAlone = !isOnRequest || waitDoublings(run, this.policy) > 0;
+        const mustBeAlone = !isOnRequest || run.doublings > 0;
         if (isOnRequest && !isAccepted && consumer.credit >= 1) this.#stalled.add(consumer);
         if (!isAccepted || (grants[0] !== undefined && (mustBeAlone || !grants[0].isSuspect))) break;
         if (mustBeAlone) left = 1;
@@ -783,7 +782,7 @@ export class SubscriptionMachine extends SubscriptionView {
     this.permits?.spend(last - first + 1, token);
     consumer.tookSuspect = isSuspect;
     const attempts = run.attempts + 1;
-    const doublings = isSuspect ? waitDoublings(run, this.policy) : 0;
+    const doublings = isSuspect ? run.doublings : 0;
     return {
       first,
       last,

@@ -42,7 +42,7 @@ export interface Totals {
   /** The highest token or position in line so far. */
   sequence: number;
   readonly events: number[];
-  /** From {@link FORWARDED_BASE} on: the forwarded messages by the cause of forwarding. Older releases only carry those along. */
+  /** From {@link FORWARDED_BASE} on: the forwarded messages by the cause of forwarding. */
   readonly finished: number[];
 }
 

@@ -340,11 +340,10 @@ export class Transitions {
 
   /** The place behind all messages so far. Undefined if messages do not yield. */
   #lastPlace(): number | undefined {
-    return this.policy.hasYields === true && this.policy.order !== 'strict' ? this.#clock.logEnd?.() : undefined;
+    return this.policy.order === 'strict' ? undefined : this.#clock.logEnd?.();
   }
 
-  #runMs(acquiredAt: number | undefined): number | undefined {
-    if (this.policy.hasRunTimes !== true) return undefined;
+  #runMs(acquiredAt: number | undefined): number {
     return acquiredAt === undefined ? 0 : Math.max(1, clamp(this.#clock.now() - acquiredAt, RUN_MS_MAX));
   }
 

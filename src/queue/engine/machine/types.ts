@@ -43,7 +43,7 @@ export type ForwardCause = DeadLetterCause | Extract<Cause, 'due' | 'redrive' | 
 
 /**
  * Why a delivery that ended does not count as a failed attempt (attempts.ts). Positions are stored on disk.
- * From `closed` on they need feature level 6. `accompanied`: a suspect was interrupted beside other messages.
+ * `accompanied`: a suspect was interrupted beside other messages.
  */
 export const UNCOUNTED = ['requeued', 'interrupted', 'closed', 'accompanied', 'shutdown'] as const;
 export type Uncounted = (typeof UNCOUNTED)[number];
@@ -92,14 +92,6 @@ export interface SubscriptionPolicy {
     readonly minMs: number;
     readonly maxMs: number;
   };
-  /** Whether {@link UNCOUNTED} deliveries may be stored, which needs feature level 3. */
-  readonly hasRequeues?: boolean;
-  /** Whether the history may store run times and causes of forwarding, which needs feature level 4. */
-  readonly hasRunTimes?: boolean;
-  /** Whether messages may yield (ready-line.ts), which needs feature level 5. */
-  readonly hasYields?: boolean;
-  /** Whether closes, shutdowns and doubled waits may be stored (attempts.ts), which needs feature level 6. */
-  readonly hasAllowances?: boolean;
   /** How long the outcomes of finished messages are kept; null: not set. */
   readonly resultsMs?: number | null;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
@@ -131,7 +123,7 @@ export interface SubscriptionPolicy {
 export interface Receipt {
   readonly offset: number;
   readonly token: number;
-  /** Stored with its settlement: the result of an ack, the progress of a renewal, or an error. Needs feature level 3. */
+  /** Stored with its settlement: the result of an ack, the progress of a renewal, or an error. */
   readonly report?: Uint8Array | ErrorDetails | undefined;
 }
 
@@ -140,11 +132,11 @@ export interface ClosedDelivery extends Receipt {
   readonly progress: Progress;
   /** The client says so in a way that a failing handler does not normally use. */
   readonly isShutdown?: boolean | undefined;
-  /** Its consumer had made progress, and it was behind the first unfinished delivery. Release 0.6.0 sees only `not-started`. */
+  /** Its consumer had made progress, and it was behind the first unfinished delivery. */
   readonly isSpared?: true | undefined;
 }
 
-/** What a holder does with a message. A leader below release 0.6.0 ignores `closed`, `isShutdown` and `isAlone`. */
+/** What a holder does with a message. */
 export type Settlement =
   /** `mayLinger`: the commit may wait up to 5 ms for other changes. `endsGroup`: its message group may move on. */
   | {
@@ -152,7 +144,7 @@ export type Settlement =
       /** A receipt without a report has a result that the worker did not send. */
       readonly withholdsResult?: boolean;
       readonly mayLinger?: boolean;
-      /** With `mayLinger`: the commit may wait for the node's next round. Older releases ignore it. */
+      /** With `mayLinger`: the commit may wait for the node's next round. */
       readonly isUnawaited?: boolean;
       readonly endsGroup?: boolean;
       readonly filtered?: boolean;
@@ -165,8 +157,6 @@ export type Settlement =
       readonly failed?: boolean | undefined;
       /** The client has closed its consumer. This replaces the fields above. */
       readonly closed?: Progress | undefined;
-      /** With `closed`: as in {@link ClosedDelivery}. Only release 0.6.0 sends it. */
-      readonly isShutdown?: boolean | undefined;
       /** With `closed`: the consumer had no other message during this delivery. */
       readonly isAlone?: boolean | undefined;
     }
@@ -247,7 +237,7 @@ export interface SubscriptionStats {
   readonly events: CauseCounts;
   /** Replicated totals: finished messages by cause. All but `acked` and `forwarded` are discards. */
   readonly finished: CauseCounts;
-  /** Replicated totals: `finished.forwarded` by the cause of forwarding. It misses what older releases forwarded. */
+  /** Replicated totals: `finished.forwarded` by the cause of forwarding. Their sum may be lower. */
   readonly forwarded?: CauseCounts;
   /** The unfinished message with the lowest offset. */
   readonly oldest: { readonly offset: number; readonly appendedAt: number } | null;
@@ -269,8 +259,8 @@ export interface Change {
   readonly holder: string | null;
   /** Set when the change ends a delivery that does not count. */
   readonly uncounted?: Uncounted | undefined;
-  /** From feature level 4, set when the messages enter the history: how long their consumer held them, or 0. */
+  /** Set when the messages enter the history: how long their consumer held them, or 0. */
   readonly runMs?: number | undefined;
-  /** From feature level 5. A ready message has its place in `mark` (ready-line.ts), and a delayed one gets a place when it is due. */
+  /** A ready message has its place in `mark` (ready-line.ts), and a delayed one gets a place when it is due. */
   readonly yields?: true | undefined;
 }

@@ -151,11 +151,7 @@ export interface Subscription {
   delete(offsets: readonly number[], states?: readonly MessageState[]): Promise<readonly Outcome[] | null>;
   /** Makes buried or delayed messages ready. */
   kickOffsets(offsets: readonly number[]): Promise<readonly Outcome[] | null>;
-  /** Makes the first `count` messages of that state ready, and returns how many there were. */
-  kick(state: 'buried' | 'delayed', count: number): Promise<number | null>;
-  /** Finishes all messages in `states` (default: ready, delayed, buried, and dead letters without disk space), and counts them. */
-  purge(states?: readonly MessageState[]): Promise<number | null>;
-  /** The same two in steps that can be repeated. Needs feature level 6. */
+  /** Purges and kicks, in steps that can be repeated. */
   readonly bulk: BulkSteps;
   /** Delivers nothing for this long. Not replicated. */
   pause(durationMs: number): void;
@@ -190,7 +186,7 @@ export interface Subscription {
   takeForwarding(count: number): readonly MessageInfo[];
   /** Makes `takeForwarding` start again from the oldest message that is not parked. */
   rewindForwarding(): void;
-  /** Moves a forwarding message into a backlog (1 to 2^32 - 1), where `takeForwarding` skips it. Needs feature level 3. */
+  /** Moves a forwarding message into a backlog (1 to 2^32 - 1), where `takeForwarding` skips it. */
   park(offset: number, backlog: number): void;
   /** The offsets in a backlog, ascending from `from`. */
   parked(backlog: number, from: number, count: number): readonly number[];

@@ -20,7 +20,7 @@ export interface BulkHost {
   readonly leader: {
     readonly partition: Partition;
     readonly clock: Clock;
-    readonly state: { readonly applied: number; readonly pager: Pick<Pager, 'hasDirty' | 'buffersRows'> };
+    readonly state: { readonly applied: number; readonly pager: Pick<Pager, 'hasDirty'> };
     dropUndecidable(end: number): void;
     isLost(location: number, isForGood: boolean): boolean;
     useFloor(): void;
@@ -42,8 +42,6 @@ const SLICE_RUNS = 500;
 /** With so many unwritten pages, a slice first waits for the index store, but not for one that has failed. */
 const BUSY_PAGES = 2560;
 const BUSY_WAIT_MS = 250;
-/** Without the index's buffers, scattered rows share the write of a page only if slices are large and do not wait. */
-const UNBUFFERED_SLICE_RUNS = 2000;
 
 export const WAITING: readonly MessageState[] = ['ready', 'delayed', 'buried'];
 
@@ -84,7 +82,7 @@ export class BulkRuns implements BulkSteps {
     for (let slices = 1; ; slices += 1) {
       position = latest(position);
       if (position.next < end)
-        position = action === 'purge' ? this.#purge(position, WAITING, stuck) : this.#kick(position, action);
+        position = action === 'purge' ? this.#purge(position, stuck) : this.#kick(position, action);
       const { next, count, cutoff = [] } = position;
       noteProgress(subscription, run, [next, count, ...cutoff]);
       if (!(await this.#commit())) return null;
@@ -92,31 +90,11 @@ export class BulkRuns implements BulkSteps {
     }
   }
 
-  /** In one call, as nodes ask for it below feature level 6. With `states`, it leaves the forwarding messages alone. */
-  async purge(states?: readonly MessageState[]): Promise<number | null> {
-    const start = await this.begin('purge');
-    if (start === null || !(await this.#untilDecided(start.end))) return null;
-    const stuck = states === undefined ? await this.#stuck() : undefined;
-    return this.#toEnd(start.end, (position) => this.#purge(position, states ?? WAITING, stuck));
-  }
-
-  /** The same for a kick. */
-  async kick(state: 'buried' | 'delayed', max: number): Promise<number | null> {
-    const start = await this.begin(state);
-    if (start === null) return null;
-    const most = Math.min(Math.ceil(max), state === 'buried' ? start.total : start.end);
-    return this.#toEnd(start.end, (position) => this.#kick(position, state), most);
-  }
-
   /** Finishes the messages below `end` that are in `states`. */
-  discard(end: number, states: readonly MessageState[], cause: Cause): Promise<number | null> {
-    return this.#toEnd(end, (position) => this.#discard(position, states, cause));
-  }
-
-  async #toEnd(end: number, slice: (position: KickProgress) => KickProgress, max = end): Promise<number | null> {
-    let position: KickProgress = { next: 0, end, count: 0, max };
-    while (position.next < end && max > 0) {
-      position = slice(position);
+  async discard(end: number, states: readonly MessageState[], cause: Cause): Promise<number | null> {
+    let position: BulkPosition = { next: 0, end, count: 0, max: end };
+    while (position.next < end) {
+      position = this.#discard(position, states, cause);
       if (!(await this.#commit())) return null;
     }
     return position.count;
@@ -124,14 +102,13 @@ export class BulkRuns implements BulkSteps {
 
   #discard(from: BulkPosition, states: readonly MessageState[], cause: Cause, stuck?: Stuck): BulkPosition {
     const { next, end, count } = from;
-    const runsMax = this.#host.leader.state.pager.buffersRows ? SLICE_RUNS : UNBUFFERED_SLICE_RUNS;
-    const slice = this.#host.change((machine) => machine.discard(next, end, states, cause, runsMax, stuck));
+    const slice = this.#host.change((machine) => machine.discard(next, end, states, cause, SLICE_RUNS, stuck));
     return { ...from, next: slice.next ?? end, count: count + slice.count };
   }
 
-  #purge(from: BulkPosition, states: readonly MessageState[], stuck?: Stuck): BulkPosition {
+  #purge(from: BulkPosition, stuck: Stuck | undefined): BulkPosition {
     this.#host.leader.useFloor();
-    return this.#discard(from, states, 'purged', stuck);
+    return this.#discard(from, WAITING, 'purged', stuck);
   }
 
   /** Selects the forwarding messages that a purge takes. Only a target's refusal counts, and never the lack of an answer. */
@@ -167,7 +144,7 @@ export class BulkRuns implements BulkSteps {
     const { leader, subscription } = this.#host;
     if (!(await subscription.commit())) return false;
     const { pager } = leader.state;
-    await this.#until(() => !pager.buffersRows || !pager.hasDirty(BUSY_PAGES), BUSY_WAIT_MS);
+    await this.#until(() => !pager.hasDirty(BUSY_PAGES), BUSY_WAIT_MS);
     return true;
   }
 

@@ -36,7 +36,7 @@ import type { Report } from './report-record.ts';
 const KEY = Buffer.from([0, 0, 0x03, 0xe8]);
 const CODE = KEY.readInt32BE();
 
-/** In the place of a subscription's id: the entry belongs to the partition. Needs feature level 3. */
+/** In the place of a subscription's id: the entry belongs to the partition. */
 export const PARTITION_ID = -1;
 
 /** `id` names the subscription. */
@@ -49,16 +49,15 @@ export type ControlEntry =
   /** Removes the finished messages up to this finish time and offset from the history. */
   | { readonly kind: 'forget'; readonly id: number; readonly time: number; readonly offset: number }
   | { readonly kind: 'totals'; readonly id: number; readonly totals: Totals }
-  /** From feature level 3. */
   | { readonly kind: 'reports'; readonly id: number; readonly reports: readonly Report[] }
   /** Unfinished messages that were copied forward: their batch, without the finished records, and their state. */
   | { readonly kind: 'copy'; readonly id: number; readonly batch: Uint8Array; readonly runs: readonly Run[] };
 
 const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy', 'reports', 'dedupe', 'forget'] as const;
 const TARGETS: readonly Change['state'][] = ['done', ...MESSAGE_STATES];
-/** From feature level 3, a multiple of this is added to the cause of a delivery that does not count. */
+/** A multiple of this is added to the cause of a delivery that does not count. */
 const UNCOUNTED_UNIT = 128;
-/** From feature level 5, this is added to the cause of a change that yields. */
+/** This is added to the cause of a change that yields. */
 const YIELDS_BIT = 64;
 
 function writeChanges(encoder: Encoder, changes: readonly Change[]): void {
@@ -171,7 +170,7 @@ function readEntry(decoder: Decoder): ControlEntry {
   }
 }
 
-/** With a `producer`, which needs feature level 4, the record opens that producer's transaction in the partition. */
+/** With a `producer`, the record opens that producer's transaction in the partition. */
 export function buildQueueControl(
   entries: readonly ControlEntry[],
   wallNow: number,

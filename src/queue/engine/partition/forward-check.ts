@@ -75,7 +75,7 @@ export class ForwardCheck {
 
   /** For a message that keeps its delay and its job id when it is forwarded to `topic`. */
   refuseOptions(topic: Topic, { headers = [] }: Payload, wallNow: number): ForwardRefusal | null {
-    const unusable = unusableJobId(headers, queueMode(topic), this.#image().featureLevel);
+    const unusable = unusableJobId(headers, queueMode(topic));
     if (unusable !== null) return invalid(unusable);
     if (headers.length === 0 || queueMode(topic) === null) return null;
     const dueAt = dueTime(readOptions(headers).options, wallNow);

@@ -31,8 +31,8 @@ export interface ReplayRange extends HistoryFilter {
   readonly offsets: readonly number[] | null;
   readonly max: number;
   readonly dryRun: boolean;
-  /** From feature level 6. A step that is repeated under this id also counts what it replayed before. */
-  readonly run?: number | undefined;
+  /** A step that is repeated under this id also counts what it replayed before. */
+  readonly run: number;
 }
 
 export type ReplayOutcome =

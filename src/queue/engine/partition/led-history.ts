@@ -332,7 +332,7 @@ export class LedHistory implements PartitionHistory {
 
   /** What earlier attempts at this step have replayed. The last batch counts if its first original has left the history. */
   #replayedBefore(subscription: LedSubscription, { run, start, dryRun }: ReplayRange): number | null {
-    const noted = run === undefined || dryRun ? null : notedProgress(subscription, `${run}`);
+    const noted = dryRun ? null : notedProgress(subscription, `${run}`);
     const [notedStart, earlier = 0, count = 0, first = 0] = noted ?? [];
     if (notedStart !== start) return 0;
     return this.#with(subscription, (history) => earlier + (history.at(first) === null ? count : 0));
@@ -345,7 +345,7 @@ export class LedHistory implements PartitionHistory {
     earlier: number,
     copies: readonly Copy[],
   ): void {
-    if (run === undefined || (notedProgress(subscription, `${run}`)?.[0] ?? 0) > start) return;
+    if ((notedProgress(subscription, `${run}`)?.[0] ?? 0) > start) return;
     noteProgress(subscription, `${run}`, [start, earlier, copies.length, copies[0]?.[0] ?? 0]);
     this.#leader.flush();
   }

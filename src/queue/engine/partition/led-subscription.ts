@@ -325,14 +325,6 @@ export class LedSubscription implements Subscription {
     return this.#reported(this.#change((machine) => machine.move(offsets, ['buried', 'delayed'], 'ready', 'kicked')));
   }
 
-  kick(state: 'buried' | 'delayed', count: number): Promise<number | null> {
-    return this.bulk.kick(state, count);
-  }
-
-  purge(states?: readonly MessageState[]): Promise<number | null> {
-    return this.bulk.purge(states?.filter((state) => REVOCABLE.includes(state)));
-  }
-
   get purgedCount(): number {
     return this.#machine.state.totals.events[CAUSE_CODES.purged] ?? 0;
   }

@@ -81,7 +81,7 @@ export interface FoundMessage {
 
 /**
  * The records of an unverified batch come without the headers that only the broker may write. A batch without that mark
- * is trusted, so data from earlier releases keeps its routing keys and deaths.
+ * is trusted, and keeps its routing keys and deaths.
  */
 export class MessageBatch {
   readonly bytes: Uint8Array;

@@ -178,7 +178,6 @@ export class NodeQueueEngine implements QueueEngine {
       turns: this.#options.turns,
       forwardCheck: this.forwardCheck,
       observers: () => this.#observers.filter(([wants]) => wants(partition)).map(([, observer]) => observer),
-      featureLevel: () => image().featureLevel,
       retentionCheckMs: config.timing.retentionCheck,
       deduplicates: image().topicsById.get(partition.id.topicId)?.internal !== true,
       pageCells: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_PAGE_CELLS : undefined,

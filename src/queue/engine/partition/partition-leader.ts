@@ -9,7 +9,6 @@ import { eventTime, SMALL_WRITE_BYTES } from '../../../../storage/index.ts';
 import type { Clock, SpaceUse } from '../../../../storage/index.ts';
 import { windowBatches } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { LastingDamage } from '../../../replication/repair/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
@@ -53,7 +52,6 @@ export interface LeaderOptions {
   readonly clock: Clock;
   readonly cache: ReaderCaches;
   readonly memory: DeliveryMemory;
-  readonly featureLevel: () => number;
   readonly lastingDamage: () => LastingDamage;
   readonly policyOf: (group: string) => SubscriptionPolicy;
   readonly schedule: () => void;
@@ -338,13 +336,13 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return overflows || state.nextExpiry <= this.clock.wallNow();
   }
 
-  setSeal(seal: Uint8Array | null, stored: boolean): boolean {
+  setSeal(seal: Uint8Array | null): boolean {
     assert(this.partition.settings.queue === 'queue', 'only a queue is sealed');
     this.useFloor();
     if (!this.flush()) return false;
     if (seal !== null) this.stopServing(QUEUE_GROUP, 'not-leader');
     this.schedule();
-    if (stored && !this.append([{ kind: 'note', id: QUEUE_ID, key: SEAL_NOTE, value: seal }])) return false;
+    if (!this.append([{ kind: 'note', id: QUEUE_ID, key: SEAL_NOTE, value: seal }])) return false;
     this.#seal = seal;
     return true;
   }
@@ -497,14 +495,13 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   /** Makes every replica start a segment at the log end. False if the log takes no writes. */
   markErasure(): boolean {
-    if (this.#options.featureLevel() < FeatureLevel.V4) return true;
     return this.append([{ kind: 'note', id: QUEUE_ID, key: LEADER_NOTE, value: null }], true);
   }
 
   /** Repeats the producer state that a replica could not rebuild from `logStart`. False if the log takes no writes. */
   repeatProducers(logStart: number): boolean {
     const { settings, producers, replica } = this.partition;
-    if (settings.queue !== 'queue' || this.#options.featureLevel() < FeatureLevel.V4) return true;
+    if (settings.queue !== 'queue') return true;
     // A replay that waits at a hole has outdated sequences.
     if (producers.holeEnd !== null) return true;
     const batches = windowBatches(producers.state, logStart, replica.log.settings.segmentBytesMax, this.clock);

@@ -4,7 +4,6 @@
  * Replaying the log from its start gives the whole state. Entries about messages below the log start are ignored, and
  * the leader repeats whatever is still needed before it moves the log start (reclaimer.ts).
  */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { isGapMark, isTransactionMarker, readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../../storage/batch/index.ts';
 import { applyToMessages, DedupeState } from '../dedupe/index.ts';
@@ -25,10 +24,11 @@ import type { GapRange } from './queue-gaps.ts';
 import { ReportIndex } from './report-index.ts';
 import { noteRun, SCHEDULE_NOTE } from './schedule-notes.ts';
 
-/** Format 1 has no ids, history, reports or notes of the partition. Checkpoints of an unknown format are discarded. */
-const CHECKPOINT_FORMAT = 2;
-/** Adds unfinished upkeep and buffered rows, which a state has only from feature level 6. */
-const UPKEEP_FORMAT = 3;
+/**
+ * Format 1 has no ids, history, reports or notes of the partition, and format 2 no unfinished upkeep or buffered rows. Checkpoints of
+ * an unknown format are discarded.
+ */
+const CHECKPOINT_FORMAT = 3;
 
 export interface StoredSubscription {
   readonly id: number;
@@ -79,11 +79,6 @@ const shapeOfFlags = (flags: number, ttlMs: number | null): IndexShape => ({
   ttlMs,
 });
 
-function hasUpkeep({ outdated, shortened, bufferedLines }: SubscriptionState): boolean {
-  const hasBuffers = bufferedLines.some(({ savedBuffers }) => savedBuffers.some(([id]) => id !== 0));
-  return hasBuffers || outdated !== null || shortened !== null;
-}
-
 function writeUpkeep(encoder: Encoder, { outdated, shortened, bufferedLines }: SubscriptionState): void {
   encoder.numbers(outdated === null ? [] : [outdated.from, outdated.end, Number(outdated.lacksKeys)]);
   encoder.numbers(shortened === null ? [] : [shortened.from, shortened.end, shortened.ttlMs]);
@@ -121,7 +116,7 @@ export class PartitionState {
   readonly subscriptions = new Map<number, StoredSubscription>();
   /** Those of the partition itself, such as its schedules. */
   notes = new Map<string, Uint8Array>();
-  /** Where each schedule was last logged, by the key of its note. A checkpoint from below level 5 does not say. */
+  /** Where each schedule was last logged, by the key of its note. A stored checkpoint may not say. */
   scheduleOffsets = new Map<string, number>();
   /** The gaps that it has replayed, ascending. */
   gaps: GapRange[] = [];
@@ -149,7 +144,7 @@ export class PartitionState {
   static load(options: PartitionStateOptions, checkpoint: Uint8Array): PartitionState | null {
     const decoder = new Decoder(checkpoint);
     const format = decoder.number();
-    if (format !== 1 && format !== CHECKPOINT_FORMAT && format !== UPKEEP_FORMAT) return null;
+    if (![1, 2, CHECKPOINT_FORMAT].includes(format)) return null;
     const added = format === 1 ? null : decoder;
     const loaded = new PartitionState(options, { version: decoder.number(), nextId: decoder.number() });
     const optional = (): number | null => {
@@ -172,7 +167,7 @@ export class PartitionState {
       notes: readNotes(decoder),
     }));
     for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
-    if (format === UPKEEP_FORMAT) {
+    if (format === CHECKPOINT_FORMAT) {
       loaded.pager.discarded = decoder.list(() => [decoder.number(), decoder.number()] as const);
       for (const { state } of subscriptions) readUpkeep(decoder, state);
     }
@@ -190,15 +185,12 @@ export class PartitionState {
     return Math.max(this.applied, this.writtenEnd);
   }
 
-  checkpoint(featureLevel: number): Checkpoint {
-    // An older release would never free them.
-    if (featureLevel < FeatureLevel.V6) this.pager.freeDiscarded(Infinity);
+  checkpoint(): Checkpoint {
     const { discarded } = this.pager;
     const states = [...this.subscriptions.values()].map(({ state }) => state);
-    const format = discarded.length > 0 || states.some(hasUpkeep) ? UPKEEP_FORMAT : CHECKPOINT_FORMAT;
     const { position, writes } = this.pager.checkpoint();
     const encoder = new Encoder();
-    const head = [format, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
+    const head = [CHECKPOINT_FORMAT, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
     for (const value of [...head, Number(this.dedupe !== null)]) encoder.number(value);
     this.dedupe?.save(encoder);
     encoder.number(this.subscriptions.size);
@@ -210,21 +202,15 @@ export class PartitionState {
       reports.save(encoder);
       writeNotes(encoder, notes);
     }
-    if (format === UPKEEP_FORMAT) {
-      for (const value of [discarded.length, ...discarded.flat()]) encoder.number(value);
-      for (const state of states) writeUpkeep(encoder, state);
-    }
+    for (const value of [discarded.length, ...discarded.flat()]) encoder.number(value);
+    for (const state of states) writeUpkeep(encoder, state);
     writeNotes(encoder, this.notes);
-    // Releases that know no gaps stop reading here.
     this.gaps = this.gaps.filter(({ end }) => end > this.#options.logStart());
-    const yielded = states.map(({ ready }) => ready.yielded.root);
-    const hasSchedules = featureLevel >= FeatureLevel.V5 && this.scheduleOffsets.size > 0;
-    const hasRoots = hasSchedules || yielded.some(([id]) => id !== 0);
-    if (this.gaps.length > 0 || hasRoots) encoder.number(this.gaps.length);
+    encoder.number(this.gaps.length);
     for (const { base, end } of this.gaps) for (const value of [base, end]) encoder.number(value);
-    if (hasRoots) for (const value of yielded.flat()) encoder.number(value);
-    if (hasSchedules) encoder.number(this.scheduleOffsets.size);
-    for (const [key, offset] of hasSchedules ? this.scheduleOffsets : []) {
+    for (const value of states.flatMap(({ ready }) => ready.yielded.root)) encoder.number(value);
+    encoder.number(this.scheduleOffsets.size);
+    for (const [key, offset] of this.scheduleOffsets) {
       encoder.text(key);
       encoder.number(offset);
     }
@@ -275,7 +261,7 @@ export class PartitionState {
     });
   }
 
-  /** Gives new messages the shape of the current policy, and marks the others as lacking it. Needs feature level 6. */
+  /** Gives new messages the shape of the current policy, and marks the others as lacking it. */
   reshape(subscription: StoredSubscription): void {
     const { shape, state, group, cursor } = subscription;
     const wanted = this.#options.shapeOf(group);

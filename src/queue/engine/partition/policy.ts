@@ -9,7 +9,6 @@ import {
 } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
 import { BACKOFF, backoffSteps } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { millisecondsOrNull } from '../../../platform/units/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
@@ -104,9 +103,5 @@ export function subscriptionPolicy(
       maxMs: limit('queue.delayed.retry.max.ms') ?? retryMinMs,
     },
     resultsMs: resultsMsOf(image, topic, group),
-    hasRequeues: image.featureLevel >= FeatureLevel.V3,
-    hasRunTimes: image.featureLevel >= FeatureLevel.V4,
-    hasYields: image.featureLevel >= FeatureLevel.V5,
-    hasAllowances: image.featureLevel >= FeatureLevel.V6,
   };
 }

@@ -2,18 +2,9 @@
 import { BATCH_HEADER_SIZE, stampUnverified, walkRawRecords } from '../../../../storage/batch/index.ts';
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { finish } from '../../../../storage/index.ts';
-import {
-  dueTime,
-  HEADERS,
-  invalidHeaders,
-  isAsserted,
-  isJobId,
-  readOptions,
-  unportableHeader,
-} from '../../../message/index.ts';
+import { dueTime, HEADERS, invalidHeaders, isAsserted, isJobId, readOptions } from '../../../message/index.ts';
 import type { BatchFit } from '../../../message/index.ts';
 import type { PartitionRefusal, PartitionSettings } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { MessageBatch } from './message-batch.ts';
 
 /** Uncompressed. With the headers that forwarding adds, a message must still fit into the largest batch. */
@@ -30,10 +21,8 @@ export function delayBeyondRetention({ log }: PartitionSettings, delayMs: number
 export function unusableJobId(
   headers: readonly RecordHeader[],
   mode: PartitionSettings['queue'] | null,
-  featureLevel: number,
 ): string | null {
   if (!headers.some(isJobId)) return null;
-  if (featureLevel < FeatureLevel.V4) return `${HEADERS.jobId} needs feature level 4: run \`flotilla cluster upgrade\``;
   return mode === 'queue'
     ? null
     : `${HEADERS.jobId} needs a queue; on a topic with subscriptions, use ${HEADERS.dedupeId}`;
@@ -45,10 +34,8 @@ export function refuseMessages(
   settings: PartitionSettings,
   wallNow: number,
   marksAsserted: boolean,
-  featureLevel: number,
   isQueueCommit = false,
 ): PartitionRefusal | null {
-  const isBelowLevel3 = featureLevel < FeatureLevel.V3;
   const batch = new MessageBatch(bytes);
   const oversized =
     batch.body.length > MESSAGE_BYTES_MAX && recordSizes(batch).find((size) => size > MESSAGE_BYTES_MAX);
@@ -64,15 +51,14 @@ export function refuseMessages(
       reason: `${HEADERS.dedupeId} and ${HEADERS.jobId} cannot be used in a Kafka transaction`,
       records: [],
     };
-  if (ids === 'only' && !isBelowLevel3) return null;
+  if (ids === 'only') return null;
   let refusal: { readonly reason: string; readonly records: number[] } | null = null;
   for (const [index, { offset, headers }] of batch.records.entries()) {
     const delta = offset - batch.header.baseOffset;
     if (delta !== index)
       return { kind: 'invalid-record', reason: `record ${index} has offset delta ${delta}`, records: [index] };
     if (headers.length === 0) continue;
-    let reason = invalidHeaders(headers, wallNow) ?? (isBelowLevel3 ? unportableHeader(headers) : null);
-    reason ??= unusableJobId(headers, settings.queue, featureLevel);
+    let reason = invalidHeaders(headers, wallNow) ?? unusableJobId(headers, settings.queue);
     if (reason === null && settings.log.delete)
       reason = delayBeyondRetention(settings, (dueTime(readOptions(headers).options, wallNow) ?? wallNow) - wallNow);
     if (reason === null) continue;

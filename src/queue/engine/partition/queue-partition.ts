@@ -11,7 +11,6 @@ import { eventTime, failureOf, headerOf, RangeDamaged, storedBatchesOf, Schedule
 import type { BatchRun, Clock, StoredBatch, WorkBudget } from '../../../../storage/index.ts';
 import { refusesSends } from '../../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import type { LastingDamage } from '../../../replication/repair/index.ts';
 import type { TurnQueue } from '../../../replication/replica/index.ts';
@@ -84,7 +83,6 @@ export interface QueuePartitionOptions {
   readonly turns: Pick<TurnQueue, 'gather'>;
   readonly forwardCheck: ForwardCheck;
   readonly observers: () => readonly QueueObserver[];
-  readonly featureLevel: () => number;
   readonly retentionCheckMs: number;
   readonly deduplicates: boolean;
   readonly pageCells: number | undefined;
@@ -207,18 +205,10 @@ export class QueuePartition implements QueueHooks {
       const loaded = this.#loaded;
       if (loaded === null) return;
       this.#resumeBatch(loaded);
-      const savesUpkeep = this.#options.featureLevel() >= FeatureLevel.V6;
       for (const stored of loaded.state.misshapen()) {
         loaded.changedAt ??= eventTime(this.#options.clock).now();
-        if (savesUpkeep) loaded.state.reshape(stored);
-        else if (this.#leader?.flush() === false) return this.#reload(null);
-        else {
-          // The checkpoints of older releases cannot describe rows of two shapes.
-          this.#leader?.stopServing(stored.group, 'not-leader');
-          loaded.state.subscribe(stored.id, stored.group, stored.start);
-        }
+        loaded.state.reshape(stored);
       }
-      loaded.state.pager.buffersRows = savesUpkeep;
       loaded.state.pager.limitCache(this.#options.cachedPages());
       this.#leader?.configure();
       this.#schedule();
@@ -269,11 +259,10 @@ export class QueuePartition implements QueueHooks {
       return this.#refuseUnserved();
     }
     if (this.#leader === null) this.#readTail();
-    const featureLevel = this.#options.featureLevel();
-    const marksAsserted = origin.isVerified !== true && featureLevel >= FeatureLevel.V3;
+    const marksAsserted = origin.isVerified !== true;
     const committer = origin.isQueueCommit === true && producer?.transactional === true ? producer.producerId : null;
     return (
-      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel, origin.isQueueCommit) ??
+      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, origin.isQueueCommit) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
       this.#refuseLength(batch, offsets, committer, origin) ??
@@ -723,7 +712,6 @@ export class QueuePartition implements QueueHooks {
       clock,
       cache,
       memory: this.#options.memory,
-      featureLevel: this.#options.featureLevel,
       lastingDamage: this.#options.lastingDamage,
       policyOf,
       onSubscription,
@@ -944,7 +932,7 @@ export class QueuePartition implements QueueHooks {
     if (loaded.checkpoint === null && loaded.changedAt !== null) {
       if (!this.#isCheckpointDue(loaded) || this.#leader?.flush() === false)
         return this.#options.background.checks.add(this.#checkCheckpoint);
-      loaded.checkpoint = { ...state.checkpoint(this.#options.featureLevel()), end: state.end, writing: false };
+      loaded.checkpoint = { ...state.checkpoint(), end: state.end, writing: false };
       loaded.changedAt = null;
       loaded.checkpointed = state.applied;
     }

@@ -99,7 +99,6 @@ export class ReportWriter implements TransitionObserver {
   }
 
   onFailure({ first, last, attempts }: Run, cause: Cause): void {
-    if (this.#host.policy().hasRequeues !== true) return;
     for (let offset = first; offset <= last; offset += 1) {
       const report = this.#reported.get(offset);
       if (report !== undefined && !(report instanceof Uint8Array)) this.#addError(offset, attempts, report);
@@ -111,7 +110,7 @@ export class ReportWriter implements TransitionObserver {
     if (this.#reported.size > 0 && cause === 'acked') return this.#addResults(first, last);
     if (this.#isWithheld) return;
     const mayHaveFailed = cause !== 'acked' && (this.#hasUnwrittenErrors || !this.#stored.reports.isEmpty);
-    const isCancelled = cause === 'deleted' && this.#host.policy().hasRequeues === true;
+    const isCancelled = cause === 'deleted';
     const keepMs = this.#keepMs(mayHaveFailed || isCancelled || cause === 'debounced' ? FAILURE_MS : 0);
     if (keepMs === 0) return;
     const isSet = this.#keepMs(0) > 0;

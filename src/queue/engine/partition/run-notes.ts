@@ -19,7 +19,7 @@ export function notedProgress(subscription: Pick<Subscription, 'notes'>, run: st
   return entriesOf(subscription).find(([id]) => id === run)?.[1] ?? null;
 }
 
-/** Call it in the same synchronous block as the changes. Needs feature level 6. */
+/** Call it in the same synchronous block as the changes. */
 export function noteProgress(
   subscription: Pick<Subscription, 'notes' | 'putNote'>,
   run: string,

@@ -19,11 +19,8 @@ export interface SealableLeader {
   isForwarding(group: string): boolean;
   /** Null unless it is sealed. May not be committed yet. */
   readonly seal: Uint8Array | null;
-  /**
-   * Takes effect at once; null unseals. A seal that is not `stored` ends with this leader. Returns false, and changes nothing, if
-   * the log takes no writes.
-   */
-  setSeal(seal: Uint8Array | null, stored: boolean): boolean;
+  /** Takes effect at once; null unseals. Returns false, and changes nothing, if the log takes no writes. */
+  setSeal(seal: Uint8Array | null): boolean;
   /** Commits a record. True proves that this node still led the partition after the call, with everything before committed. */
   confirmLeadership(): Promise<boolean>;
   /**

@@ -1,8 +1,8 @@
 /**
- * Keeps the subscriptions of each led partition in line with those in the topic's metadata, from feature level 3.
+ * Keeps the subscriptions of each led partition in line with those in the topic's metadata.
  *
  * A leader does this before its first turn, so a new partition has its subscriptions before retention runs. Each subscription in the
- * log carries a note with its generation. One without the note was made below level 3, and its leader registers it.
+ * log carries a note with its generation. One without the note predates the registry, and its leader registers it.
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Clock, Timer } from '../../../../storage/index.ts';
@@ -10,7 +10,6 @@ import type { ChangeSubscription, CommandPort } from '../../../cluster/controlle
 import { subscriptionsOf } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, SubscriptionStart, TopicSubscription } from '../../../cluster/metadata/index.ts';
 import type { Partition } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import type { QueueLeader, Subscribed, SubscribeFrom, Subscription, SubscriptionRegistry } from './api.ts';
 
@@ -129,7 +128,7 @@ export class NodeSubscriptionRegistry implements SubscriptionRegistry {
   }
 
   #applies({ partition }: QueueLeader): boolean {
-    return partition.settings.queue === 'subscriptions' && this.#options.image().featureLevel >= FeatureLevel.V3;
+    return partition.settings.queue === 'subscriptions';
   }
 
   #registered({ partition }: Pick<QueueLeader, 'partition'>, group: string): TopicSubscription | undefined {

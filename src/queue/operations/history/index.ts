@@ -1,13 +1,12 @@
 /** Lists, replays and erases the history of a queue or subscription, over all its partitions. See docs/internals/job-features.md. */
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { HISTORY_CAUSES } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { QUEUE_GROUP, subscriptionPolicy } from '../../engine/index.ts';
 import type { HistoryFilter, HistoryPosition } from '../../engine/index.ts';
 import { mapResult, notWithin, ok, OK, queueError, RESPONSE_BYTES_MAX } from '../../service/index.ts';
 import type { MessageId, QueueError, Result } from '../../service/index.ts';
 import { payloadBytes } from '../../engine/message/index.ts';
-import { hasBulkSteps, isCursor, isRunId, newRunId } from '../bulk-run.ts';
+import { isCursor, isRunId, newRunId } from '../bulk-run.ts';
 import { READ } from '../operation.ts';
 import type { Call, Operation, OperationContext } from '../operation.ts';
 import { onPartitions } from '../partitions.ts';
@@ -53,14 +52,13 @@ export interface ReplayProgress {
   readonly historyMs: number;
 }
 
-/** What is left of one partition: a range of offsets, the latest finish time, and from feature level 6 the replay's id. */
-type Range = readonly [partition: number, start: number, end: number, newest: number, ...run: number[]];
+/** What is left of one partition: a range of offsets, the latest finish time, and the replay's id. */
+type Range = readonly [partition: number, start: number, end: number, newest: number, run: number];
 type Place = HistoryPosition & { readonly partition: number };
 
 const PAGE_MESSAGES = 1000;
 const TIME_MAX = 10 ** 15 - 1;
 const BAD_CURSOR = queueError('invalid', 'cursor must be the one that the previous call returned');
-const LEVEL = { min: FeatureLevel.V3, needs: "a queue's history needs" };
 
 /** Lists of numbers. */
 const encodeCursor = (rows: readonly (readonly number[])[]): string | null =>
@@ -152,34 +150,31 @@ export class HistoryService {
     if (filter.kind === 'error') return filter;
     const { historyMs = 0 } = subscriptionPolicy(context.image(), topic, group);
     if (options.cursor === undefined) {
-      const run = hasBulkSteps(context) ? [Buffer.from(context.random.bytes(6)).readUIntBE(0, 6)] : [];
+      const run = Buffer.from(context.random.bytes(6)).readUIntBE(0, 6);
       const ranges = await this.#ranges(topic, group, run);
       return ranges.kind === 'error'
         ? ranges
         : ok({ replayed: 0, skipped: 0, cursor: encodeCursor(ranges.value), historyMs });
     }
-    const rows = decodeCursor(options.cursor, 4) ?? (hasBulkSteps(context) ? decodeCursor(options.cursor, 5) : null);
-    const [[partition = -1, start = 0, end = 0, newest = 0, ...run] = [], ...rest] = rows ?? [];
+    const [[partition = -1, start = 0, end = 0, newest = 0, run = 0] = [], ...rest] =
+      decodeCursor(options.cursor, 5) ?? [];
     if (topic.partitions[partition] === undefined) return BAD_CURSOR;
     const offsets =
       ids?.flatMap((id) => (id.partition === partition ? [id.offset] : [])).sort((left, right) => left - right) ?? null;
     const range = { ...filter.value, to: Math.min(filter.value.to, newest), start, end, offsets, max, dryRun };
-    const step = await this.#calls.replay(
-      { topicId: topic.id, partition },
-      { ...range, group, again, ...(run.length > 0 && { run: run[0] }) },
-    );
+    const step = await this.#calls.replay({ topicId: topic.id, partition }, { ...range, group, again, run });
     if (step.kind === 'error') return step;
     const { replayed, skipped, next } = step.value;
     return ok({
       replayed,
       skipped,
-      cursor: encodeCursor(next === null ? rest : [[partition, next, end, newest, ...run], ...rest]),
+      cursor: encodeCursor(next === null ? rest : [[partition, next, end, newest, run], ...rest]),
       historyMs,
     });
   }
 
   async erase(call: Call): Promise<Result> {
-    const run = hasBulkSteps(call.context) ? newRunId(call.context) : undefined;
+    const run = newRunId(call.context);
     for (;;) {
       const isRunning = await this.eraseStep(call, run);
       if (isRunning.kind === 'error' || !isRunning.value) return mapResult(isRunning, () => null);
@@ -187,31 +182,30 @@ export class HistoryService {
   }
 
   /** Resolves to whether the run goes on. */
-  async eraseStep({ topic, group }: Call, run: string | undefined): Promise<Result<boolean>> {
+  async eraseStep({ topic, group }: Call, run: string): Promise<Result<boolean>> {
     const outcomes = await onPartitions({ topic }, (to) => this.#calls.erase(to, { group, run }));
     return mapResult(outcomes, (each) => each.includes('running'));
   }
 
-  async unblock({ topic, group, context }: Call): Promise<Result> {
-    if (group !== QUEUE_GROUP || context.image().featureLevel < FeatureLevel.V5) return OK;
+  async unblock({ topic, group }: Call): Promise<Result> {
+    if (group !== QUEUE_GROUP) return OK;
     return mapResult(await onPartitions({ topic }, (to) => this.#calls.unblock(to, null)), () => null);
   }
 
-  async #ranges(topic: Topic, group: string, run: readonly number[]): Promise<Result<readonly Range[]>> {
+  async #ranges(topic: Topic, group: string, run: number): Promise<Result<readonly Range[]>> {
     const bounds = await onPartitions({ topic }, (to) => this.#calls.bounds(to, { group }));
     if (bounds.kind === 'error') return bounds;
     return ok(
       bounds.value.flatMap(({ end, newest }, partition): Range[] =>
-        newest === 0 ? [] : [[partition, 0, end, newest, ...run]],
+        newest === 0 ? [] : [[partition, 0, end, newest, run]],
       ),
     );
   }
 }
 
-/** An empty answer would look as if nothing had been finished. Below the feature level, the upgrade is the better advice. */
+/** An empty answer would look as if nothing had been finished. */
 function withoutHistory({ context, topic, group }: Call): QueueError | null {
-  const image = context.image();
-  if (image.featureLevel < LEVEL.min || (subscriptionPolicy(image, topic, group).historyMs ?? 0) > 0) return null;
+  if ((subscriptionPolicy(context.image(), topic, group).historyMs ?? 0) > 0) return null;
   const name = group === QUEUE_GROUP ? topic.name : `${topic.name} (group ${group})`;
   return queueError(
     'conflict',
@@ -223,7 +217,6 @@ function withoutHistory({ context, topic, group }: Call): QueueError | null {
 export const history: Operation<HistoryOptions, HistoryListing, HistoryService> = {
   permission: { ...READ, withoutVhostGrants: true },
   check: withoutHistory,
-  level: LEVEL,
   service: HistoryService,
   run: (call, options, service) => service.list(call, options),
   audit: null,
@@ -233,7 +226,6 @@ export const history: Operation<HistoryOptions, HistoryListing, HistoryService> 
 export const replay: Operation<ReplayOptions, ReplayProgress, HistoryService> = {
   permission: { ...READ, also: ({ dryRun }) => (dryRun === true ? null : 'write'), withoutVhostGrants: true },
   check: withoutHistory,
-  level: LEVEL,
   service: HistoryService,
   run: (call, options, service) => service.replay(call, options),
   audit: {
@@ -253,7 +245,6 @@ const ERASE = { topic: 'delete', topicWithGroup: 'read', group: 'delete', withou
 /** Makes the finished messages unreadable. */
 export const eraseHistory: Operation<EraseOptions, null, HistoryService> = {
   permission: ERASE,
-  level: LEVEL,
   service: HistoryService,
   async run(call, { validateOnly, beforePurge }, service) {
     if (validateOnly !== true) return service.erase(call);
@@ -270,7 +261,6 @@ export const eraseStep: Operation<
 > = {
   fields: { cursor: isCursor },
   permission: ERASE,
-  level: { ...LEVEL, min: FeatureLevel.V6 },
   service: HistoryService,
   async run(call, { cursor }, service) {
     const { topic, context } = call;

@@ -1,6 +1,5 @@
 /** The calls that the history service makes to the leader of one partition. Each may be repeated. */
 import type { Partition } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { hasFields, isCount } from '../../../replication/rpc/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type {
@@ -25,12 +24,8 @@ import { isRunId } from '../bulk-run.ts';
 import type { OperationContext } from '../operation.ts';
 import { replayCopier } from './replay-copy.ts';
 
-/** An older leader leaves out the optional fields. */
 export interface HistoryMessage
-  extends
-    StoredMessage,
-    Pick<FinishedMessage, 'cause' | 'attempts' | 'finishedAt'>,
-    Partial<Pick<FinishedMessage, 'runMs' | 'forwardCause'>> {}
+  extends StoredMessage, Pick<FinishedMessage, 'cause' | 'attempts' | 'finishedAt' | 'runMs' | 'forwardCause'> {}
 
 interface InGroup {
   readonly group: string;
@@ -53,9 +48,9 @@ export interface HistoryCalls {
     InGroup & ReplayRange & { readonly again: boolean },
     { readonly replayed: number; readonly skipped: number; readonly next: number | null }
   >;
-  /** With a `run`, which needs feature level 6, a long erasure responds early. Repeat the call then. */
-  readonly erase: Call<InGroup & { readonly run?: string | undefined }, 'running' | null>;
-  /** From feature level 5. Resolves once no hole stops the index of a queue that is about to be purged and erased. */
+  /** A long erasure responds early. Repeat the call then. */
+  readonly erase: Call<InGroup & { readonly run: string }, 'running' | null>;
+  /** Resolves once no hole stops the index of a queue that is about to be purged and erased. */
   readonly unblock: Call<null, null>;
 }
 
@@ -74,13 +69,13 @@ const REQUESTS = {
     ...FILTER,
     start: isCount,
     end: isCount,
-    run: (run) => run === undefined || isCount(run),
+    run: isCount,
     offsets: (offsets) => offsets === null || (Array.isArray(offsets) && offsets.every(isCount)),
   }),
-  'history-erase': hasFields({ ...IN_GROUP, run: (run) => run === undefined || isRunId(run) }),
+  'history-erase': hasFields({ ...IN_GROUP, run: isRunId }),
 };
 
-export function defineHistoryCalls({ queues, engine, holes, clock, image }: OperationContext): HistoryCalls {
+export function defineHistoryCalls({ queues, engine, holes, clock }: OperationContext): HistoryCalls {
   /** `serve` resolves to null if the subscription is no longer served. */
   const define = <Request extends InGroup, Response>(
     method: keyof typeof REQUESTS,
@@ -122,7 +117,7 @@ export function defineHistoryCalls({ queues, engine, holes, clock, image }: Oper
       const outcome = await history.replay(
         request.group,
         request,
-        replayCopier(request.group, request.again, clock.wallNow(), image().featureLevel >= FeatureLevel.V4),
+        replayCopier(request.group, request.again, clock.wallNow()),
       );
       if (outcome === null) return null;
       return outcome.kind === 'replayed' ? ok(outcome) : errorOfRefusal(outcome);
@@ -134,7 +129,7 @@ export function defineHistoryCalls({ queues, engine, holes, clock, image }: Oper
       return blameDamage(engine, partition, LEADERSHIP_LOST, isPassing ? 'unavailable' : 'conflict');
     }),
     erase: define('history-erase', async (history, { group, run }: Parameters<HistoryCalls['erase']>[1], partition) => {
-      const outcome = await (run === undefined ? history.erase(group) : history.eraseStep(group, run));
+      const outcome = await history.eraseStep(group, run);
       const advice = outcome === 'held' ? damageAdvice(engine, partition) : null;
       if (advice !== null) return queueError('conflict', `${STILL_STORED}: ${advice}`);
       return outcome && (outcome === 'held' ? RECORDS_HELD : ok(outcome === 'running' ? outcome : null));

@@ -10,7 +10,7 @@ const UNHANDLED: readonly string[] = ['purged', 'deleted', 'expired', 'overflow'
 const DROPPED: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEADERS.delayLevel, ...PER_HOP];
 
 /** Unless `again`, it skips the copies of an earlier replay that have been handled, so that repeating a replay runs nothing twice. */
-export function replayCopier(group: string, again: boolean, wallNow: number, hasJobIds: boolean): Copier {
+export function replayCopier(group: string, again: boolean, wallNow: number): Copier {
   return ({ cause, dueAt, record: { offset, key, value, headers } }) => {
     if (!again && !UNHANDLED.includes(cause) && replayedOffset(headers) !== null) return null;
     const kept = headers.filter((header) => !DROPPED.includes(header.key));
@@ -18,7 +18,7 @@ export function replayCopier(group: string, again: boolean, wallNow: number, has
       key,
       value,
       headers: [
-        ...(hasJobIds && group === QUEUE_GROUP ? resumeJobId(kept) : kept),
+        ...(group === QUEUE_GROUP ? resumeJobId(kept) : kept),
         textHeader(REPLAY_HEADER, offset),
         ...(dueAt > wallNow ? [textHeader(HEADERS.deliverAt, dueAt)] : []),
         ...(group === QUEUE_GROUP ? [] : [textHeader(HEADERS.onlyGroup, group)]),

@@ -11,7 +11,6 @@ import {
   SCHEDULE_LIMITS,
 } from '../../../message/index.ts';
 import type { ScheduleDefinition, ScheduleMessage, ScheduleStatus } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { QueueLeader } from '../../engine/index.ts';
 import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { LeaderCall, PartitionRef, QueueError, Result } from '../../service/index.ts';
@@ -76,13 +75,13 @@ export class NodeSchedules {
     return definition.kind === 'ok' ? this.#set(home(topic), definition.value) : definition;
   }
 
-  async delete(topic: Topic, name: string): Promise<Result<boolean>> {
-    return this.#isEnabled() ? this.#delete(home(topic), name) : ok(false);
+  delete(topic: Topic, name: string): Promise<Result<boolean>> {
+    return this.#delete(home(topic), name);
   }
 
   /** It authorizes nothing. */
-  async list(topic: Topic, withMessages: boolean, timeoutMs?: number): Promise<Result<readonly ScheduleStatus[]>> {
-    return this.#isEnabled() ? this.#list(home(topic), withMessages, timeoutMs) : ok([]);
+  list(topic: Topic, withMessages: boolean, timeoutMs?: number): Promise<Result<readonly ScheduleStatus[]>> {
+    return this.#list(home(topic), withMessages, timeoutMs);
   }
 
   ambiguousZones(): readonly string[] {
@@ -94,10 +93,6 @@ export class NodeSchedules {
     return [...this.#schedulers.values()]
       .filter(({ leader }) => !leader.closed)
       .map(({ leader, runs, counts }) => ({ topic: leader.partition.id.topic, runs, ...counts }));
-  }
-
-  #isEnabled(): boolean {
-    return this.#context.image().featureLevel >= FeatureLevel.V3;
   }
 
   #define<Request, Response>(
@@ -158,7 +153,6 @@ export const listSchedules: Operation<undefined, readonly ScheduleStatus[], Node
 export const setSchedule: Operation<ScheduleRequest, ScheduleStatus, NodeSchedules> = {
   permission: { topic: 'write', withoutVhostGrants: true },
   check: (call, { name }) => plainTopic(call) ?? invalid(invalidScheduleName(name)),
-  level: { min: FeatureLevel.V3, needs: 'schedules need' },
   service: NodeSchedules,
   run: ({ topic }, schedule, schedules) => schedules.set(topic, schedule),
   audit: { change: ({ name }) => `set schedule ${name} of` },

@@ -11,7 +11,6 @@ import type { Timer } from '../../../../storage/index.ts';
 import { partitionOfKey } from '../../../kafka-wire/index.ts';
 import { partitionKey, runHeaders, SCHEDULE_LIMITS } from '../../../message/index.ts';
 import type { ScheduleDefinition, ScheduleStatus, ScheduleTiming } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Timetable } from '../../../platform/ports/index.ts';
 import { bytesMaxOf, LAST_RUN_NOTE, lastRunOf, SCHEDULE_NOTE } from '../../engine/index.ts';
@@ -230,11 +229,10 @@ export class Scheduler {
     this.#timer = this.#ports.clock.setTimer(millis(delayMs), () => void this.#inTurn(() => this.#round()));
   }
 
-  /** An older leader of partition 0 would not know of an attempt, and repeat its runs. */
   #partitionOf({ schedule }: Entry): number {
-    const { featureLevel, topicsById } = this.#ports.image();
+    const { topicsById } = this.#ports.image();
     const count = topicsById.get(this.leader.partition.id.topicId)?.partitions.length ?? 1;
-    const key = count > 1 && featureLevel >= FeatureLevel.V4 ? partitionKey(schedule) : null;
+    const key = count > 1 ? partitionKey(schedule) : null;
     return key === null ? 0 : partitionOfKey(key, count);
   }
 

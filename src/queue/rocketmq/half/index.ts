@@ -16,11 +16,9 @@ import {
   invalidTopicName,
   isHalfTopic,
   metadataClock,
-  queueMode,
 } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
-import { DURATION_MAX_MS, invalidHeaders, optionHeaders, unportableHeader } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { DURATION_MAX_MS, invalidHeaders, optionHeaders } from '../../../message/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { RequestAccess } from '../../../security/index.ts';
 import type { Authorizer, Caller } from '../../../security/index.ts';
@@ -176,15 +174,12 @@ export class NodeHalfMessages {
     if (target.kind === 'error') return target;
     const invalid = invalidMessage(target.value, message, options, clock.wallNow());
     if (invalid !== null) return invalid;
-    const unportable = image().featureLevel < FeatureLevel.V3 ? unportableHeader(message.headers ?? []) : null;
-    if (unportable !== null && queueMode(target.value) !== null) return queueError('invalid', unportable);
     const payload = { ...message, key: message.key ?? null };
     const refusal =
       engine.forwardCheck.refuseMessage(topic, payload) ??
       engine.forwardCheck.refuseOptions(target.value, payload, clock.wallNow());
     if (refusal !== null) return queueError(refusal.code, refusal.message);
-    const instance =
-      image().featureLevel < FeatureLevel.V4 ? null : { id: target.value.id, clock: metadataClock(image()) };
+    const instance = { id: target.value.id, clock: metadataClock(image()) };
     const half = await this.#ensure(name.value);
     if (half.kind === 'error') return half;
     const headers = [
@@ -257,8 +252,7 @@ export class NodeHalfMessages {
       if (options.mayCheck?.(message.topic) ?? access.allows('write', 'topic', message.topic))
         checks.push({ id, topic: message.topic, check, timestamp, key, value, headers: message.headers });
       // If this fails, its lock expires instead.
-      else if (this.#context.image().featureLevel >= FeatureLevel.V3)
-        void this.#context.queues.internal.settle({ topic: half.name }, delivery, PASS_ON);
+      else void this.#context.queues.internal.settle({ topic: half.name }, delivery, PASS_ON);
     }
     return ok(checks);
   }

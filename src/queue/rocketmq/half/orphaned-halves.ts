@@ -1,6 +1,5 @@
 /** At the leader of a producer group's queue: erases the half messages of deleted topics. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Subscription } from '../../engine/index.ts';
 import { eraseOrphans, isOrphanedHalf, ORPHAN_CHECK_MS, pauseAfterSweep, unwrapHalf } from '../../forwarding/index.ts';
@@ -14,10 +13,10 @@ export async function watchOrphans(
 ): Promise<void> {
   const isOrphan = (headers: readonly RecordHeader[]): boolean => isOrphanedHalf(image(), unwrapHalf(headers));
   for (let checked: unknown = null; !subscription.closed;) {
-    const { topicsById, featureLevel } = image();
+    const { topicsById } = image();
     // Messages that were prepared before a deletion arrive meanwhile.
     await sleep(clock, ORPHAN_CHECK_MS);
-    if (topicsById === checked || featureLevel < FeatureLevel.V4 || subscription.closed) continue;
+    if (topicsById === checked || subscription.closed) continue;
     const startedAt = clock.now();
     if (await eraseOrphans(engine, subscription, ERASE_NOTE, isOrphan)) checked = topicsById;
     await pauseAfterSweep(clock, startedAt);

@@ -54,7 +54,6 @@ export interface LogCalls<Pull = PullRequest> {
   readonly message: LeaderCall<number, StoredMessage | null>;
   /** The newest matches, oldest first. */
   readonly search: LeaderCall<KeySearch, readonly StoredMessage[]>;
-  /** Needs feature level 3, as does `stored`. */
   readonly progress: LeaderCall<ProgressRequest, Progress>;
   readonly stored: LeaderCall<null, RecentTraffic>;
   stop(): void;

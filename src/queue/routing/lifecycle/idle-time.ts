@@ -1,8 +1,7 @@
 /**
- * How long a queue has been unused. From feature level 5, each leader notes the sum so far, and the next one counts on.
+ * How long a queue has been unused. Each leader notes the sum so far, and the next one counts on.
  * Time without a leader does not count, because no client could have used the queue.
  */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { longNow } from '../../../platform/ports/index.ts';
 import type { Subscription } from '../../engine/index.ts';
 import type { RoutingContext } from '../context.ts';
@@ -39,7 +38,6 @@ export class IdleTime {
 
   /** Call it at least every {@link noteIntervalMs}. */
   note(periodMs: number): void {
-    if (this.#context.image().featureLevel < FeatureLevel.V5) return;
     const idleMs = Math.floor(Math.min(this.ms, periodMs - Math.min(RECONNECT_MS, periodMs / 4)));
     if (idleMs - this.#notedMs() >= 0.9 * noteIntervalMs(periodMs)) this.#put(Buffer.from(String(idleMs)));
   }

@@ -4,7 +4,6 @@
  */
 import { PersistentMap } from '../../../cluster/metadata/index.ts';
 import type { RoutingTable } from '../../../cluster/metadata/routing/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { hashOf } from '../../engine/index.ts';
 import type { Subscription } from '../../engine/index.ts';
@@ -47,12 +46,12 @@ export class OrphanedDelays {
     let checked: RoutingTable | null = null;
     let sweptDeletions = 0;
     while (!subscription.closed) {
-      const { routing, featureLevel } = this.#context.image();
+      const { routing } = this.#context.image();
       const deletions = this.#deletions;
       // Publishes that were routed before a deletion arrive meanwhile.
       await sleep(clock, ORPHAN_CHECK_MS);
       const isChecked = routing.exchanges === checked?.exchanges && routing.vhosts === checked.vhosts;
-      if (isChecked || featureLevel < FeatureLevel.V4) continue;
+      if (isChecked) continue;
       const startedAt = clock.now();
       if (await this.#check(subscription, routing, deletions > sweptDeletions))
         [checked, sweptDeletions] = [routing, deletions];

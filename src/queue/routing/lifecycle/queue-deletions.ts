@@ -7,9 +7,8 @@
  *                                   └─▶ the others learn that the attempt has ended, and unseal
  * ```
  * Seals are replicated, and every leader that finds one finishes its work. A decision is never taken back because of a timeout, so a
- * controller command that commits late does no harm. Below feature level 3, seals last only as long as their leader.
+ * controller command that commits late does no harm.
  */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
@@ -67,8 +66,7 @@ export class QueueDeletions {
     const { name, id } = topic;
     for (;;) {
       const decided = await this.#decide({ topicId: id, partition: 0 }, conditions);
-      // A leader of an older version cannot seal. The caller has checked the conditions a moment ago.
-      if (decided.kind === 'error' && decided.code !== 'unsupported' && decided.code !== 'not-found') return decided;
+      if (decided.kind === 'error' && decided.code !== 'not-found') return decided;
       const seal = decided.kind === 'ok' ? decided.value : null;
       const deleted = await this.#apply(name, id, seal ?? { partitions: topic.partitions.length });
       if (deleted.kind === 'ok') return ok(seal?.messages ?? null);
@@ -122,7 +120,7 @@ export class QueueDeletions {
       const results = await Promise.all(
         others.map((each) => this.#prepare(each, request, waitMs + RESPONSE_MS + this.#context.streams.allowanceMs)),
       );
-      const failed = results.find((result) => result.kind === 'error' && result.code !== 'unsupported');
+      const failed = results.find((result) => result.kind === 'error');
       return failed ?? ok(results.reduce((sum, result) => sum + (result.kind === 'ok' ? result.value : 0), 0));
     };
     // Sealing detaches consumers, so it starts only when it is likely to succeed everywhere.
@@ -168,17 +166,13 @@ export class QueueDeletions {
   async #checkAndSeal(leader: QueueLeader, check: Check, seal: Seal): Promise<Result<Seal>> {
     const onClear = (messages: number): boolean => {
       const end = seal.ifTransient && { logEnd: leader.partition.logEnd };
-      if (!this.#setSeal(leader, { ...seal, ...end, messages: seal.messages + messages })) return false;
+      if (!leader.setSeal(encodeSeal({ ...seal, ...end, messages: seal.messages + messages }))) return false;
       // Whoever asked for the decision tells the controller. The leader steps in if that does not happen.
       void this.#resolveSeal(leader, leader.partition.id.index === 0 ? RETRY_MS : 0);
       return true;
     };
     const checked = await checkDeletion(leader, { ...check, onClear });
     return checked.kind === 'error' ? checked : this.#committedSeal(leader);
-  }
-
-  #setSeal(leader: QueueLeader, seal: Seal | null): boolean {
-    return leader.setSeal(seal && encodeSeal(seal), this.#context.image().featureLevel >= FeatureLevel.V3);
   }
 
   async #committedSeal(leader: QueueLeader): Promise<Result<Seal>> {
@@ -200,9 +194,8 @@ export class QueueDeletions {
         ? this.#apply(topic, topicId, sealed.value)
         : this.#awaitAbort({ topicId, partition: 0 }, attempt));
       // The controller refuses only if the topic has grown or is no longer transient, and then it refuses every copy of the command.
-      const isAborted =
-        result.kind === 'error' ? result.code === (index === 0 ? 'conflict' : 'unsupported') : index !== 0;
-      if (isAborted && this.#setSeal(leader, null)) return;
+      const isAborted = result.kind === 'error' ? index === 0 && result.code === 'conflict' : index !== 0;
+      if (isAborted && leader.setSeal(null)) return;
     }
   }
 }

@@ -5,7 +5,6 @@
 import { millis } from '../../../../raft/index.ts';
 import { queueSettings } from '../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue } from '../../../cluster/metadata/routing/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { ServerStream } from '../../../replication/rpc/index.ts';
 import type { Subscription } from '../../engine/index.ts';
@@ -119,9 +118,8 @@ export class QueueKeeper {
     else if (wait < Infinity) this.#timer = clock.setTimer(millis(delay), () => this.#onTimer(), 'long');
   }
 
-  /** Consumers of other protocols attach to the engine only. Below feature level 3, old nodes' AMQP consumers look like them. */
+  /** Consumers of other protocols attach to the engine only. */
   #otherConsumers(): number {
-    if (this.#context.image().featureLevel < FeatureLevel.V3) return 0;
     return this.#subscription.countHolders(ROUTED_HOLDER);
   }
 

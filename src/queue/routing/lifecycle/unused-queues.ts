@@ -3,7 +3,6 @@
  * topics of RocketMQ's producer groups. Each node checks those that it leads. A send that races a deletion creates the queue again.
  */
 import { forwardingTargets, isHalfTopic, isTransient } from '../../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { Periodic } from '../../../platform/ports/index.ts';
 import { defineMethod } from '../../../replication/rpc/index.ts';
 import type { Subscription } from '../../engine/index.ts';
@@ -64,8 +63,8 @@ export class UnusedQueues {
   }
 
   async #check(): Promise<void> {
-    const { engine, image } = this.#context;
-    if (this.#isChecking || image().featureLevel < FeatureLevel.V5) return;
+    const { engine } = this.#context;
+    if (this.#isChecking) return;
     this.#isChecking = true;
     const led = engine.subscriptions().filter(({ partition }) => partition.id.index === 0);
     const halves = led.filter((each) => this.#isExpiredHalf(each));

@@ -1,7 +1,6 @@
 /** A full queue refuses a commit before it looks at its ids. This takes out the sends that it would have dropped as duplicates. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import { HEADERS } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type { Operations } from '../../operations/index.ts';
 import type { CommitPlan, PlannedRecord } from '../../service/index.ts';
@@ -65,8 +64,7 @@ async function duplicatesIn(
 
 /** Resolves to whether the plan has changed. */
 export async function dropDuplicates(context: RoutingContext, plan: CommitPlan): Promise<boolean> {
-  const { featureLevel, topicsById } = context.image();
-  if (featureLevel < FeatureLevel.V5) return false;
+  const { topicsById } = context.image();
   const deadline = context.ports.clock.now() + LOOKUPS_MS;
   const byTopic = new Map<string, Parts>();
   for (const part of plan.parts)

@@ -2,7 +2,6 @@
 import { notFound } from '../../../cluster/controller/index.ts';
 import { findExchange, invalidChange } from '../../../cluster/metadata/routing/index.ts';
 import type { ExchangeType, RoutingChange } from '../../../cluster/metadata/routing/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { denied, deniedCreation, deniedRedeclaration, OK, REQUEST_TIMEOUT_MS } from '../../service/index.ts';
 import type { QueueError } from '../../service/index.ts';
 import type { BindingDeclaration, ExchangeDeclaration } from '../api.ts';
@@ -126,9 +125,9 @@ export async function changeBinding(
   return added !== undefined && result.kind === 'error' && result.code === 'not-found' ? added.then(apply) : result;
 }
 
-/** An id for a virtual host or a delayed exchange, from feature level 4. */
-export function newInstance({ image, ports }: OwnerParts['context']): string | undefined {
-  return image().featureLevel < FeatureLevel.V4 ? undefined : ports.crypto.randomBytes(9).toString('base64url');
+/** An id for a virtual host or a delayed exchange. */
+export function newInstance({ ports }: OwnerParts['context']): string {
+  return ports.crypto.randomBytes(9).toString('base64url');
 }
 
 /** An auto-delete exchange can go whenever its consumer restarts, and its messages must outlast that. */

@@ -3,7 +3,6 @@ import type { NodeId } from '../../../../raft/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import * as table from '../../../cluster/metadata/routing/index.ts';
 import { DURATION_MAX_MS } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { denied, ok, OK, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
 import type { CloseReport, Consumer, Delivery, QueueError } from '../../service/index.ts';
 import type * as api from '../api.ts';
@@ -122,8 +121,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   }
 
   splits({ mayBeSplit = false }: api.RoutedTransaction): boolean {
-    const { image, lacksCoordinator } = this.#parts.context;
-    return image().featureLevel < FeatureLevel.V4 || (mayBeSplit && lacksCoordinator());
+    return mayBeSplit && this.#parts.context.lacksCoordinator();
   }
 
   async flush(): Promise<void> {
@@ -205,10 +203,9 @@ export class OwnerSession extends SessionPublishes implements api.Session {
     ignore(ignored, 'queue', vhost, name);
   }
 
-  /** Shortens a lock to the longest that every node accepts. */
+  /** Shortens a lock to the longest that is valid. */
   #withValidLock(options: api.ConsumeOptions): api.ConsumeOptions {
-    const max = this.#parts.context.image().featureLevel >= FeatureLevel.V3 ? DURATION_MAX_MS : 2 ** 31 - 1;
-    return (options.lockMs ?? 0) > max ? { ...options, lockMs: max } : options;
+    return (options.lockMs ?? 0) > DURATION_MAX_MS ? { ...options, lockMs: DURATION_MAX_MS } : options;
   }
 
   #inExclusiveUse(name: string): RoutingError {

@@ -6,7 +6,6 @@ import { isStreamTopic, vhostMetadata } from '../../../cluster/metadata/routing/
 import type { Arguments, DeclaredQueue } from '../../../cluster/metadata/routing/index.ts';
 import { compileSqlFilter, FILTER_LIMITS } from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { deniedForwarding, restrictTargets } from '../../../security/index.ts';
 import type { Action } from '../../../security/index.ts';
 import { denied, deniedCreation, deniedRedeclaration, ok } from '../../service/index.ts';
@@ -120,8 +119,7 @@ function deadLetterResource({ access, context, vhost }: OwnerParts, entry: Decla
   if (typeof exchange !== 'string') return null;
   if (typeof key === 'string') return publishResource(context.ports.crypto, vhost, exchange, key);
   const resource = exchangeResource(context.ports.crypto, vhost, exchange);
-  const mayRestrict = exchange === '' && context.image().featureLevel >= FeatureLevel.V4;
-  return mayRestrict && access.isUnmatched('write', resource) && access.allowsByVhost('write', entry.topic)
+  return exchange === '' && access.isUnmatched('write', resource) && access.allowsByVhost('write', entry.topic)
     ? '*'
     : resource;
 }

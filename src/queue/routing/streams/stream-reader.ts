@@ -5,7 +5,7 @@
  *  consumer:  open(start) ─────────▶          demand(from, max) ─▶                        demand(…)
  *  leader:                 chunk([], next) ─▶                      chunk(records, next) ─▶
  * ```
- * The consumer answers each chunk at once, with `max` 0 if it has no room. Leaders of 0.5.0 hold its bytes until then.
+ * The consumer answers each chunk at once, with `max` 0 if it has no room.
  */
 import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
@@ -28,7 +28,7 @@ import type { StreamOptions, StreamStart } from '../api.ts';
 import { RecordScanner } from './record-scanner.ts';
 
 export interface ReadRequest extends StreamOptions {
-  /** The consumer's node, for leaders of 0.5.0. */
+  /** The consumer's node. Unused here, but a leader of 0.8.0 refuses a request without it. */
   readonly node: number;
 }
 
@@ -52,11 +52,9 @@ const isAcknowledged = hasFields({ acknowledged: isCount });
 const isTime = hasFields({ time: isCount });
 const isFilter = hasFields({ values: Array.isArray });
 
-/** Needs feature level 3, as every stream does. */
 export const READ_STREAM: LeaderMethod<ReadRequest, Demand | Acknowledged, Chunk> = {
   name: 'routing-read-stream',
   isRequest: hasFields({
-    node: isCount,
     start: (start) => start === 'first' || start === 'last' || start === 'next' || isCount(start) || isTime(start),
     filter: (filter) => filter === null || isFilter(filter),
   }),

@@ -6,7 +6,6 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import { isServing } from '../../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
@@ -68,8 +67,7 @@ export class TableLease {
   }
 
   async #catchUp(): Promise<boolean> {
-    const { commands, image, untilApplied, sessionMs } = this.#context;
-    if (image().featureLevel < FeatureLevel.V2) return true;
+    const { commands, untilApplied, sessionMs } = this.#context;
     const outcome = await commands.submit({ kind: 'change-routing', change: null }, millis(sessionMs));
     if (outcome.kind !== 'answer' || outcome.answer.kind !== 'done') return false;
     const { version } = outcome.answer;

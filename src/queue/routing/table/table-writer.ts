@@ -73,7 +73,7 @@ export class TableWriter {
     if (!(await this.#lease.whenCurrent())) return NO_CONTROLLER;
     const command = { kind: 'change-routing', change, ...conditions } as const;
     const verdict = judgeRouting(this.#context.image(), command);
-    if (typeof verdict !== 'string' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
+    if (typeof verdict !== 'string' && verdict.code === 'invalid') return verdict;
     onValid?.();
     if (verdict === 'unchanged')
       return (await this.#confirm(this.#context.image().routing.version, reach, deadline)) ? ok(false) : NOT_APPLIED;

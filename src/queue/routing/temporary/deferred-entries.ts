@@ -10,7 +10,6 @@ import { isServing } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import * as routing from '../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, QueueHome, RoutingChange, RoutingTable } from '../../../cluster/metadata/routing/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { StreamMethod } from '../../../replication/rpc/index.ts';
@@ -36,10 +35,10 @@ const hasQueueLimit = (table: RoutingTable, vhost: string): boolean =>
   routing.limitOf(table, 'vhost-limit', vhost, 'max-queues') !== null;
 
 /** A publisher's node applies priorities and prepares dead letters, and for that it needs the entry. */
-function mayAddLater({ routing: table, featureLevel }: MetadataImage, queue: DeclaredQueue): boolean {
+function mayAddLater({ routing: table }: MetadataImage, queue: DeclaredQueue): boolean {
   const { priorityMax, deadLetterExchange } = routing.queueSettings(table, queue);
   const isPlain = priorityMax === null && deadLetterExchange === null;
-  return featureLevel >= FeatureLevel.V3 && isPlain && !hasQueueLimit(table, queue.vhost);
+  return isPlain && !hasQueueLimit(table, queue.vhost);
 }
 
 /** Whether bindings that outlive their queue change nothing for other queues and exchanges. */
@@ -147,16 +146,13 @@ export class DeferredEntries {
       if (left() <= 0 || queues.leaders.closed) return false;
       const result = await streams.call(node, FLUSH, null, Math.min(callMs, left()));
       if (result.kind === 'ok') return untilApplied((applied) => applied.routing.version >= result.value, left());
-      // An earlier release defers nothing.
-      if (result.code === 'unsupported') break;
       await sleep(ports.clock, RETRY_MS);
     }
     return true;
   }
 
   async syncAll(timeoutMs: number): Promise<boolean> {
-    const { brokers, featureLevel } = this.#context.image();
-    if (featureLevel < FeatureLevel.V3) return true;
+    const { brokers } = this.#context.image();
     return !(await Promise.all([...brokers.keys()].map((node) => this.sync(node, timeoutMs)))).includes(false);
   }
 

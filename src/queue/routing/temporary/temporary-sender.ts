@@ -48,7 +48,6 @@ const BATCH_BYTES = 1 << 20;
 const CALL_TIMEOUT_MS = 1000;
 
 const ENQUEUE: StreamMethod<Batch, Result<Refusals>> = { name: 'routing-enqueue' };
-/** Needs feature level 4. */
 const CHECK_ROOM: StreamMethod<Demands, Result<Refusals>> = { name: 'routing-check-room' };
 
 export class TemporarySender {

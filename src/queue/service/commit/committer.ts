@@ -9,7 +9,6 @@ import { buildBatch } from '../../../../storage/batch/index.ts';
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { QueueMode } from '../../../cluster/metadata/index.ts';
 import { isJobId, needsVerdict } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { rejectsWhenFull } from '../../engine/index.ts';
 import type { CommitProducer, QueueEngine } from '../../engine/index.ts';
@@ -144,7 +143,6 @@ export class Committer {
     for (const wake of this.#onClosed) wake();
   }
 
-  /** Needs feature level 4. */
   async commit(plan: CommitPlan, identity?: CommitIdentity): Promise<Committed> {
     const result = await this.#store(plan, identity);
     if (result.kind === 'ok') await this.#untilVerdicts(plan, identity === undefined ? isJobId : needsVerdict);
@@ -200,8 +198,7 @@ export class Committer {
 
   /** A lookup or a send after the commit must find its ids taken. The commit holds even if this wait fails. */
   async #untilVerdicts({ parts }: CommitPlan, isId: typeof isJobId): Promise<void> {
-    const { featureLevel, topicsById } = this.#options.router.context.image();
-    if (featureLevel < FeatureLevel.V5) return;
+    const { topicsById } = this.#options.router.context.image();
     const calls = parts.flatMap((part) => {
       const topic = topicsById.get(part.participant.topicId);
       if (topic === undefined || topic.internal || queueMode(topic) === null) return [];

@@ -17,7 +17,7 @@ import type { TransactionPort } from './types.ts';
 export type TransactionRef = {
   readonly transactionalId: string;
   readonly producer: CommitProducer;
-  /** Its commits are tried again if a queue is full. Older releases ignore this. */
+  /** Its commits are tried again if a queue is full. */
   readonly isTentative?: boolean;
 } | null;
 
@@ -38,9 +38,9 @@ export interface CommitCalls {
     { readonly transaction: TransactionRef; readonly settlements: GroupSettlements },
     Outcome | 'fenced'
   >;
-  /** The offset of the producer's batch. Null: it is not in the log, and can no longer be appended. Needs feature level 5. */
+  /** The offset of the producer's batch. Null: it is not in the log, and can no longer be appended. */
   readonly fence: LeaderCall<CommitProducer, number | null>;
-  /** Waits for the verdicts on the ids below this offset, or with null below the log end. Needs feature level 5. */
+  /** Waits for the verdicts on the ids below this offset, or with null below the log end. */
   readonly verdicts: LeaderCall<number | null, null>;
 }
 

@@ -5,7 +5,7 @@ import type { QueueError, Result } from '../result.ts';
 
 /**
  * `aborted`: nothing was or will be applied. `unknown`: everything or nothing.
- * `partial`: some of it may be, which happens only with temporary queues or below feature level 4.
+ * `partial`: some of it may be, which happens only with temporary queues or a commit that is split.
  */
 export type CommitOutcome = 'aborted' | 'unknown' | 'partial';
 
@@ -14,7 +14,7 @@ export type Committed<Value = null> =
   /** `isFinal`: no earlier attempt with its identity was or will be applied. */
   | (QueueError & { readonly outcome: CommitOutcome; readonly isFinal?: true });
 
-/** Lets a client repeat a commit on any node. Needs feature level 5. */
+/** Lets a client repeat a commit on any node. */
 export interface CommitIdentity {
   /** Random. A session has one commit at a time. */
   readonly session: string;
@@ -63,7 +63,6 @@ export interface GroupPosition {
 }
 
 export interface QueueTransaction {
-  /** They need feature level 7. */
   readonly positions?: readonly GroupPosition[];
   readonly identity?: CommitIdentity | undefined;
   readonly sends: readonly (NewMessage & { readonly topic: string; readonly timestamp?: number })[];

@@ -6,7 +6,6 @@ import { millis } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { Hosting, Partition } from '../../../partition/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { retryDelayMs } from '../../../platform/ports/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import type {
@@ -28,7 +27,6 @@ export const REQUEST_TIMEOUT_MS = 30_000;
 const BACKOFF_MIN_MS = 5;
 const BACKOFF_MAX_MS = 200;
 
-export const NEEDS_UPGRADE = queueError('unsupported', 'queues need feature level 2: run `flotilla cluster upgrade`');
 export const SHUTTING_DOWN = queueError('unavailable', 'the node is shutting down');
 
 export type LeaderMethod<Request, Command = never, Event = never> = StreamMethod<
@@ -192,7 +190,7 @@ export class Router implements LeaderCalls {
     const leader = topic.partitions[partition]?.leader;
     if (leader === undefined) return queueError('not-found', `topic ${topic.name} has no partition ${partition}`);
     if (leader === null) return queueError('unavailable', `partition ${topic.name}-${partition} has no leader`);
-    return leader === this.context.self || image.featureLevel >= FeatureLevel.V2 ? leader : NEEDS_UPGRADE;
+    return leader;
   }
 
   serve<Request, Command, Event>(

@@ -106,7 +106,6 @@ it('keeps a later commit that has its own expiry', async () => {
 
 it('does not apply a commit with its own expiry to a topic that was recreated while no coordinator ran', async () => {
   const bench = await withCommit(1);
-  bench.image = { ...bench.image, featureLevel: 8 };
   const request = { generationIdOrMemberEpoch: -1, retentionTimeMs: 60_000 };
   await bench.send('offsetCommit', 2, request, { committedOffset: 70, committedMetadata: '' });
   bench.image = image([topic(OFFSETS_TOPIC, topicId(0), [1]), topic('orders', topicId(9), [1])]);

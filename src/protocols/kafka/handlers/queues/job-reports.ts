@@ -2,7 +2,6 @@
 import { keptCopy } from '../../../../../storage/batch/index.ts';
 import { API_TABLE, MESSAGE_BATCH_MAX, QUEUE_LIMITS, REPORT_SUPPORT, ZERO_UUID } from '../../../../kafka-wire/index.ts';
 import { readErrorReport, REPORT_LIMITS } from '../../../../message/index.ts';
-import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { resultsMsOf } from '../../../../queue/engine/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Receipt, Result, Settlement } from '../../../../queue/service/index.ts';
@@ -22,7 +21,6 @@ const CLIENT_ID_CHARS_MAX = 64;
 /** Tells a client which reports to send. */
 export function reportSupport(broker: QueueBroker, { topic, group }: Subscription): number {
   const image = broker.image();
-  if (image.featureLevel < FeatureLevel.V3) return REPORT_SUPPORT.none;
   const found = image.topicsByName.get(topic);
   return found !== undefined && (resultsMsOf(image, found, group) ?? 0) > 0
     ? REPORT_SUPPORT.results

@@ -1,15 +1,7 @@
 /** QueueReceive and QueueSettle: acquire messages, then acknowledge, retry, reject, bury or renew them. */
 import { DURATION_MAX_MS } from '../../../../message/index.ts';
-import {
-  API_TABLE,
-  INTERRUPTIONS,
-  QUEUE_LIMITS,
-  REPORT_SUPPORT,
-  SETTLE_ACTIONS,
-  ZERO_UUID,
-} from '../../../../kafka-wire/index.ts';
+import { API_TABLE, INTERRUPTIONS, QUEUE_LIMITS, SETTLE_ACTIONS, ZERO_UUID } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { subscriptionPolicy } from '../../../../queue/engine/index.ts';
 import type { Mobility } from '../../../../queue/engine/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
@@ -45,8 +37,6 @@ const WORKER_ACK: Settlement = { kind: 'ack', mayLinger: true };
 const STARTED = { kind: 'release', uncounted: true, wasStarted: true } as const;
 const TERMINATED: Settlement = { ...STARTED, isShutdown: true };
 const WITHHOLDING_ACK: Settlement = { ...WORKER_ACK, withholdsResult: true };
-/** An older leader would ignore the delay. */
-const CANNOT_POSTPONE = queueError('unsupported', 'postpone needs feature level 4: run `flotilla cluster upgrade`');
 
 /** Null for an unknown action or a duration out of range. */
 function settlementOf({ action, durationMs, interruptedBy }: SettleRequest['settlements'][number]): Settlement | null {
@@ -116,7 +106,6 @@ class QueueConsumers {
     if (request.close || request.received >= 0) session?.drain();
     const consumer = session?.consumer ?? null;
     const queues = this.#broker.queues.as(context.caller, 'QueueSettle');
-    const takesReports = reportSupport(this.#broker, request) !== REPORT_SUPPORT.none;
     const outcomes = await Promise.all(
       settlements.map((each) => {
         const settlement = settlementOf(each);
@@ -124,9 +113,7 @@ class QueueConsumers {
           return Promise.resolve(
             queueError('invalid', `action ${each.action} with durationMs ${each.durationMs} is not valid`),
           );
-        if (SETTLE_ACTIONS[each.action] === 'postpone' && this.#broker.image().featureLevel < FeatureLevel.V4)
-          return Promise.resolve(CANNOT_POSTPONE);
-        const checked = takesReports && each.report !== null ? checkedReport(each.report, settlement, context) : null;
+        const checked = each.report && checkedReport(each.report, settlement, context);
         if (checked?.kind === 'error') return Promise.resolve(checked);
         const receipt = {
           source,
@@ -151,7 +138,7 @@ class QueueConsumers {
     return {
       errorCode: 0,
       errorMessage,
-      reports: takesReports ? reportSupport(this.#broker, request) : REPORT_SUPPORT.none,
+      reports: reportSupport(this.#broker, request),
       results: statuses.map(({ errorCode }) => errorCode),
     };
   }

@@ -1,6 +1,5 @@
-/** What the requests of `mqadmin` share: their feature level, their turn, calls to many partitions, and tables of message queues. */
+/** What the requests of `mqadmin` share: their turn, calls to many partitions, and tables of message queues. */
 import type { Topic } from '../../../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { ok } from '../../../../queue/service/index.ts';
 import type { PartitionRef, Result } from '../../../../queue/service/index.ts';
 import { BROKER_NAME } from '../../names.ts';
@@ -22,12 +21,8 @@ export interface QueueRow {
 
 /** For a request that asks other nodes, and whose response can be large. */
 export function adminHandler(handler: Handler): Handler {
-  return (broker, client, request) => {
-    if (broker.node.image().featureLevel >= FeatureLevel.V3)
-      return broker.turns.run(client, RESPONSE_BYTES, async () => handler(broker, client, request));
-    const remark = `request code ${request.code} needs feature level 3: run \`flotilla cluster upgrade\``;
-    return { code: RESPONSE.notSupported, remark };
-  };
+  return (broker, client, request) =>
+    broker.turns.run(client, RESPONSE_BYTES, async () => handler(broker, client, request));
 }
 
 /** One value for each partition, or the first error. */

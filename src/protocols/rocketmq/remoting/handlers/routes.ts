@@ -4,9 +4,8 @@
  * A node names itself as the master of the one broker. Clients thus use a node that they could reach a moment ago, and move to
  * another one with their next route request if it fails.
  */
-import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { sleep } from '../../../../platform/ports/index.ts';
-import { ok, queueError } from '../../../../queue/service/index.ts';
+import { queueError } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
 import { BROKER_NAME, CLUSTER_NAME, DEFAULT_TOPIC, isCreatedOnUse, REPLY_TOPIC, retryTopicOf } from '../../names.ts';
 import { DEFAULT_QUEUES } from '../../topics.ts';
@@ -64,10 +63,7 @@ export const clusterInfo: Handler = (broker) =>
 
 /** Tools find the groups by their retry topics, so those are listed before they exist. */
 export const topicList: Handler = async (broker, client) => {
-  const hasLevel = broker.node.image().featureLevel >= FeatureLevel.V3;
-  const groups = hasLevel
-    ? await broker.turns.run(client, RESPONSE_BYTES, () => allGroups(broker, GROUPS_WAIT_MS))
-    : ok([]);
+  const groups = await broker.turns.run(client, RESPONSE_BYTES, () => allGroups(broker, GROUPS_WAIT_MS));
   if (groups.kind === 'error')
     broker.log.log('warn', 'RocketMQ topic list may lack retry topics', { reason: groups.message });
   const retryTopics = (groups.kind === 'ok' ? groups.value : [])
