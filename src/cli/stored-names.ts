@@ -78,8 +78,8 @@ export async function unknownQueue({ access }: CliContext, topic: string, wanted
   return new CliError(EXIT.data, `unknown queue "${wanted.displayName}"${where}`, next);
 }
 
-export function namesOfQueue({ name, displayName, vhost }: QueueDescription): QueueNames {
-  return displayName === null || vhost === null ? queueNames(name) : { displayName, vhost };
+export function namesOfQueue({ displayName, vhost }: QueueDescription): QueueNames {
+  return { displayName, vhost };
 }
 
 /** Asks a node only if one of the names cannot be read from its topic. */

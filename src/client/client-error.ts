@@ -19,7 +19,7 @@ export class ClientError extends Error {
   readonly addresses: readonly string[];
   /** Kafka's name of the refusal; null for other kinds. */
   readonly code: ErrorName | null;
-  /** Tells apart refusals with the same `code`, for the CLI's requests about nodes and mirrors. Nodes of 0.7.0 send none. */
+  /** Tells apart refusals with the same `code`, for the CLI's requests about nodes and mirrors. */
   declare readonly reason?: string;
 
   constructor(

@@ -15,7 +15,7 @@ export interface NewImportedTopic {
   readonly topicId?: string | undefined;
   /** The first term of every partition is above this one. */
   readonly termAbove?: number | undefined;
-  /** These partitions get exactly these nodes, and keep them. Needs feature level 6. */
+  /** These partitions get exactly these nodes, and keep them. */
   readonly pinned?: readonly { readonly partition: number; readonly replicas: readonly number[] }[] | undefined;
 }
 

@@ -24,7 +24,7 @@ export function withoutRepeatedIds(sends: readonly DraftSend[]): readonly DraftS
   });
 }
 
-/** False also if the cluster does not tell, as below feature level 5. The refusal of the commit then stands. */
+/** False also if the cluster does not tell. The refusal of the commit then stands. */
 async function isDuplicate(kafka: KafkaClient, topic: string, dedupeId: string, isJobId?: true): Promise<boolean> {
   try {
     return await kafka.within(queueOperation<boolean>(kafka, 'isDuplicate', { topic }, { dedupeId, isJobId }));

@@ -29,7 +29,7 @@ export interface Cut {
   readonly excludedTopics?: readonly string[];
   /** Partitions that were unavailable. A cut with any is partial. */
   readonly omitted?: readonly { readonly topic: string; readonly index: number; readonly reason: string }[];
-  /** One node's settings that affect data or access. Empty if that node is too old to report them. */
+  /** One node's settings that affect data or access. A stored backup may have none. */
   readonly settings?: Readonly<Record<string, string>>;
 }
 

@@ -1,9 +1,8 @@
 /**
  * Sends one QueueCommit, and retries it while that is safe.
  *
- * A refusal applied nothing. A request without a response is repeated under its identity. Below feature level 5 it has none, and is
- * repeated only if it has an ack: a receipt is good for one commit, so the two cannot both take effect.
- * From then on only a success or a final refusal settles the outcome, because the first request may still be applied.
+ * A refusal applied nothing. A request without a response is repeated under its identity. From then on only a success or a final
+ * refusal settles the outcome, because the first request may still be applied.
  */
 import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
@@ -25,13 +24,8 @@ const UNKNOWN_OUTCOME = errorCode('REQUEST_TIMED_OUT');
 const MISSING_MS = 3000;
 /** Less than the shortest time for which a cluster keeps an identity. */
 const REPEAT_MS = 5 * 60_000;
-const LEVEL_CHECK_MS = 10_000;
 /** A large commit gets a longer timeout. */
 const BYTES_PER_MS = 2000;
-const NEEDS_UPGRADE = 'atomically needs feature level 4: upgrade the nodes and run `flotilla cluster upgrade`';
-
-const POSITIONS_NEED_UPGRADE =
-  "tx.ack of a topic's message needs feature level 7: upgrade the nodes and run `flotilla cluster upgrade`";
 
 const timedOut = (): ClientError => new ClientError('closed', 'the call has timed out');
 
@@ -62,8 +56,7 @@ export interface CommitResponse {
 /** The first request that may have been applied. */
 interface Doubt {
   readonly error: ClientError;
-  /** Null once a request without an identity is in doubt. */
-  readonly route: CommitRoute | null;
+  readonly route: CommitRoute;
   /** By the wall clock, which also runs while the machine sleeps. */
   readonly sentAt: number;
 }
@@ -129,12 +122,7 @@ export class CommitCall {
   async #send(node: number, session: CommitSession): Promise<CommitResponse | ClientError> {
     const kafka = this.#kafka;
     const { moves } = kafka;
-    const version = (await kafka.link(node, 'commits')).version(API);
-    if (version === null) throw new ClientError('refused', NEEDS_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
-    if (version < 2 && this.#request.positions.length > 0)
-      throw new ClientError('refused', POSITIONS_NEED_UPGRADE, { code: 'UNSUPPORTED_VERSION' });
-    const isSupported = version >= 1 && kafka.ports.clock.now() >= this.#sessions.unsupportedUntil;
-    const route = isSupported ? await this.#route(node, session) : null;
+    const route = await this.#route(node, session);
     const link = await kafka.link(node, 'commits');
     // The caller has been told that nothing was applied.
     if (this.#hasEnded) return timedOut();
@@ -144,13 +132,10 @@ export class CommitCall {
     this.#sentAtMove = moves;
     const sentAt = kafka.ports.clock.wallNow();
     const isOverdue = sentAt - (this.#doubt?.sentAt ?? sentAt) > REPEAT_MS;
-    if (this.#doubt !== null && this.#request.acks.length === 0 && (route === null || isOverdue))
-      return this.#doubt.error;
-    // Without an identity, giving up before a failover has ended would leave the outcome unknown.
-    const timeoutMs = route === null ? Math.max(kafka.requestTimeoutMs, kafka.callTimeoutMs) : this.#timeoutMs;
+    if (this.#doubt !== null && this.#request.acks.length === 0 && isOverdue) return this.#doubt.error;
     this.#isInFlight = true;
     const response = await link
-      .request(API, this.#nextBody(session, route), timeoutMs)
+      .request(API, this.#nextBody(session, route), this.#timeoutMs)
       .catch((error: unknown) => this.#failInDoubt(error, route, sentAt));
     this.#isInFlight = response.errorCode === 0;
     if (response.coordinator >= 0) this.#sessions.coordinators.set(node, response.coordinator);
@@ -163,7 +148,7 @@ export class CommitCall {
       this.#doubt = null;
       session.sequence += 1;
     }
-    if (route !== null && this.#reroute(error, route)) return this.#send(node, session);
+    if (this.#reroute(error, route)) return this.#send(node, session);
     throw error;
   }
 
@@ -177,16 +162,12 @@ export class CommitCall {
 
   /** Learns from a refusal. Returns whether the same node would take the commit in another form. */
   #reroute({ code }: ClientError, { producerId, sends }: CommitRoute): boolean {
-    if (code === 'UNSUPPORTED_VERSION' && this.#request.positions.length === 0) {
-      this.#sessions.unsupportedUntil = this.#kafka.ports.clock.now() + LEVEL_CHECK_MS;
-      return true;
-    }
     if (code !== 'MESSAGE_TOO_LARGE' || producerId === -1 || sends.length === 1 || this.#doubt !== null) return false;
     this.#needsCoordinator = true;
     return true;
   }
 
-  async #route(node: number, session: CommitSession): Promise<CommitRoute | null> {
+  async #route(node: number, session: CommitSession): Promise<CommitRoute> {
     if (this.#doubt !== null) return this.#doubt.route;
     const sends = await placeRecords(this.#kafka, this.#request.sends);
     const isOneAppend =
@@ -195,10 +176,9 @@ export class CommitCall {
     return { sends, producerId: producerId ?? -1, coordinator: this.#sessions.coordinators.get(node) ?? node };
   }
 
-  #nextBody({ id, sequence }: CommitSession, route: CommitRoute | null): Encodable<typeof API.request> {
-    const records: readonly OutgoingRecord[] = (route ?? this.#request).sends;
-    const sends = records.map(({ topic, partition = -1, timestamp = -1, key, value, headers = [] }, at) => {
-      const isPlaced = route !== null && this.#request.sends[at]?.partition === undefined;
+  #nextBody({ id, sequence }: CommitSession, route: CommitRoute): Encodable<typeof API.request> {
+    const sends = route.sends.map(({ topic, partition = -1, timestamp = -1, key, value, headers = [] }, at) => {
+      const isPlaced = this.#request.sends[at]?.partition === undefined;
       return { topic, partition, isPlaced, timestamp, key, value, headers };
     });
     const acks = this.#request.acks.map(({ source: { topic, group = '' }, receipt, session, report = null }) => {
@@ -206,7 +186,6 @@ export class CommitCall {
       return { topic, group, consumerId: session?.id ?? '', partition, offset, token, report };
     });
     const { positions } = this.#request;
-    if (route === null) return { sends, acks, positions };
     const attempt = this.#attempts;
     this.#attempts += 1;
     return { ...route, sends, acks, positions, session: id, sequence, attempt, isRepeat: this.#doubt !== null };
@@ -219,11 +198,11 @@ export class CommitCall {
     return (this.#node = this.#node === null ? (acks[0]?.session?.node ?? leader) : leader);
   }
 
-  #failInDoubt(error: unknown, route: CommitRoute | null, sentAt: number): never {
+  #failInDoubt(error: unknown, route: CommitRoute, sentAt: number): never {
     if (!(error instanceof ClientError)) throw error;
-    this.#doubt = { error, sentAt, ...this.#doubt, route };
+    this.#doubt ??= { error, sentAt, route };
     // A repeat fences this attempt, so a slow commit would never end under a fixed timeout.
     if (error.kind === 'timeout') this.#timeoutMs = Math.min(2 * this.#timeoutMs, REPEAT_MS);
-    throw route !== null || this.#request.acks.length > 0 ? error : new CommitError('unknown', error);
+    throw error;
   }
 }

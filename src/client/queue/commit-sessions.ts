@@ -15,8 +15,6 @@ export interface CommitSession {
 export class CommitSessions {
   /** By node: the coordinator that it last advised, which is one that it leads if it can. */
   readonly coordinators = new Map<number, number>();
-  /** Until then, the cluster is taken to be below feature level 5. */
-  unsupportedUntil = -Infinity;
   readonly #random: Random;
   readonly #free: CommitSession[] = [];
   readonly #waiting: ((session: CommitSession) => void)[] = [];

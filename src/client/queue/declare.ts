@@ -65,70 +65,38 @@ export function overriddenConfigs(earlier: Configs, later: Configs): readonly st
   );
 }
 
-/** Creates the subscription if it is missing, and sets its configs. */
-export async function declareSubscription(
-  kafka: KafkaClient,
-  source: QueueSource,
-  from: 'earliest' | 'latest',
-  configs: Configs,
-): Promise<void> {
-  const admin = new QueueAdmin(kafka);
-  if (await isSupported(admin.subscribe(source, from, configs))) return;
-  await applyResourceConfigs(kafka, source, configs);
-  await admin.subscribe(source, from);
-}
-
 /** Sets the configs of a queue or subscription. Resolves once its leaders have applied them. */
 export async function applyConfigs(kafka: KafkaClient, source: QueueSource, configs: Configs): Promise<void> {
   if (Object.keys(configs).length === 0) return;
-  if (source.group === undefined || !(await isSupported(new QueueAdmin(kafka).configure(source, configs))))
-    await applyResourceConfigs(kafka, source, configs);
+  if (source.group === undefined) await applyTopicConfigs(kafka, source.topic, configs);
+  else await new QueueAdmin(kafka).configure(source, configs);
 }
 
 /** Resolves once the leaders have applied it. It always writes the config: a node that lags behind may show an earlier value. */
 export async function setPaused(kafka: KafkaClient, source: QueueSource, isPaused: boolean): Promise<void> {
   const configs = { 'queue.paused': String(isPaused) };
-  if (source.group === undefined) await kafka.within(applyResourceConfigs(kafka, source, configs, 'all'));
+  if (source.group === undefined) await kafka.within(applyTopicConfigs(kafka, source.topic, configs, 'all'));
   else await new QueueAdmin(kafka).configure(source, configs);
 }
 
-async function isSupported(call: Promise<void>): Promise<boolean> {
-  try {
-    await call;
-    return true;
-  } catch (error) {
-    if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') return false;
-    throw error;
-  }
-}
-
-/** Below feature level 3, a subscription has only the configs of its group. */
-async function applyResourceConfigs(
+async function applyTopicConfigs(
   kafka: KafkaClient,
-  source: QueueSource,
+  topic: string,
   configs: Configs,
   writes: 'all' | 'differences' = 'differences',
 ): Promise<void> {
   const wanted = Object.entries(configs);
-  if (wanted.length === 0) return;
-  const { topic, group } = source;
-  const resource: ResourceName = group === undefined ? { kind: 'topic', name: topic } : { kind: 'group', name: group };
+  const resource: ResourceName = { kind: 'topic', name: topic };
   const admin = new AdminClient(kafka);
   const differences = async (node?: number): Promise<typeof wanted> => {
     const current = await admin.describeConfigs(resource, { keys: Object.keys(configs), node });
-    // A group's default does not override the topic's value, so it differs even if it is equal.
-    const isSet = ([key, value]: readonly [string, string]): boolean =>
-      current.some(
-        (each) => each.key === key && each.value === value && (group === undefined || each.source === 'group'),
-      );
-    return wanted.filter((entry) => !isSet(entry));
+    return wanted.filter(([key, value]) => !current.some((each) => each.key === key && each.value === value));
   };
   const written = writes === 'all' ? wanted : await kafka.retry(() => differences());
   const changes = written.map(([key, value]) => ({ key, value }));
   if (changes.length === 0) return;
   // With queue.mode the values are the queue's declaration, which AlterConfigs keeps. A pause is an operator's override.
-  const isDeclaration =
-    group === undefined && writes === 'differences' && !changes.some(({ key }) => key === 'queue.mode');
+  const isDeclaration = writes === 'differences' && !changes.some(({ key }) => key === 'queue.mode');
   const mode = isDeclaration ? await kafka.retry(() => admin.describeConfigs(resource, { keys: ['queue.mode'] })) : [];
   await kafka.retry(() =>
     admin.alterConfigs(resource, [...changes, ...mode.filter(({ source }) => source === 'topic')]),

@@ -1,12 +1,12 @@
 /** Reads, replays and erases the history of a queue or subscription, with retries. Rejects with `ClientError`. */
 import { API_TABLE, MESSAGE_BATCH_MAX } from '../../kafka-wire/index.ts';
-import type { ApiSchema, Decoded } from '../../kafka-wire/index.ts';
-import { ClientError, refuseUnlessOk } from '../client-error.ts';
+import type { Decoded } from '../../kafka-wire/index.ts';
+import { refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { QueueAdmin } from './queue-admin.ts';
 import type { MessagePosition, OnProgress } from './queue-admin.ts';
 import { queueOperation } from './queue-operation.ts';
-import { sourceName, topicIdOf } from './queue-requests.ts';
+import { sourceName } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
 import { onQueueNode } from './queue-route.ts';
 
@@ -64,17 +64,17 @@ export class HistoryAdmin {
         maxMessages: Math.min(max - messages.length, MESSAGE_BATCH_MAX),
         cursor,
       };
-      const page: Decoded<typeof schema.response> = await this.#call(schema, 'read the history of', (node) =>
+      const page: Decoded<typeof schema.response> = await this.#call('read the history of', (node) =>
         this.#kafka.on(node, schema, request),
       );
-      const topicId = topicIdOf(this.#kafka, this.#source.topic, page.topicId);
+      const { topicId } = page;
       messages.push(...page.messages.map((message) => ({ ...message, topicId })));
       ({ cursor } = page);
     } while (cursor !== null && messages.length < max);
     return messages;
   }
 
-  /** Yields after each step. A retry replays no message twice. Below feature level 6, it does not count those of the lost response. */
+  /** Yields after each step. A retry replays no message twice. */
   async *replay(plan: ReplayPlan): AsyncGenerator<ReplayTotals> {
     const {
       from = -1,
@@ -90,7 +90,7 @@ export class HistoryAdmin {
     let cursor: string | null = null;
     do {
       const request = { ...this.#named, from, to, causes, only, again, dryRun, maxMessages: step, cursor };
-      const progress: Decoded<typeof schema.response> = await this.#call(schema, 'replay', (node) =>
+      const progress: Decoded<typeof schema.response> = await this.#call('replay', (node) =>
         this.#kafka.on(node, schema, request),
       );
       replayed += progress.replayed;
@@ -102,42 +102,33 @@ export class HistoryAdmin {
 
   /** Resolves to the number of purged messages. Purges nothing if the cluster cannot erase. */
   async purgeAndErase(onProgress?: OnProgress): Promise<number> {
-    await this.#erase(true);
+    await this.#checkErasure();
     const purged = await new QueueAdmin(this.#kafka).purge(this.#source, onProgress);
     await this.#eraseInSteps();
     return purged;
   }
 
-  /** Each step has its own timeout and retries. Below feature level 6, it takes one request. */
+  /** Each step has its own timeout and retries. */
   async #eraseInSteps(): Promise<void> {
     const send = (cursor?: string): Promise<{ readonly cursor: string | null }> =>
       queueOperation(this.#kafka, 'eraseStep', this.#source, { cursor });
-    let step = await send().catch(async (error: unknown) => {
-      if (!(error instanceof ClientError) || error.code !== 'UNSUPPORTED_VERSION') throw error;
-      await this.#erase(false);
-      return { cursor: null };
-    });
+    let step = await send();
     while (step.cursor !== null) step = await send(step.cursor);
   }
 
-  async #erase(validateOnly: boolean): Promise<void> {
+  async #checkErasure(): Promise<void> {
     const { schema } = API_TABLE.queueEraseHistory;
     const timeoutMs = this.#kafka.requestTimeoutMs + ERASE_WAIT_MS;
-    await this.#call(schema, 'erase the history of', (node) =>
-      this.#kafka.on(node, schema, { ...this.#named, validateOnly, beforePurge: validateOnly }, timeoutMs),
+    await this.#call('erase the history of', (node) =>
+      this.#kafka.on(node, schema, { ...this.#named, validateOnly: true, beforePurge: true }, timeoutMs),
     );
   }
 
   #call<Response extends { readonly errorCode: number; readonly errorMessage: string | null }>(
-    schema: ApiSchema,
     action: string,
     send: (node: number) => Promise<Response>,
   ): Promise<Response> {
     return onQueueNode(this.#kafka, this.#source.topic, async (node) => {
-      if ((await this.#kafka.link(node)).version(schema) === null)
-        throw new ClientError('refused', `node ${node} is too old for queue.history: upgrade the cluster`, {
-          code: 'UNSUPPORTED_VERSION',
-        });
       const response = await send(node);
       refuseUnlessOk(response.errorCode, `${action} ${sourceName(this.#source)}`, response.errorMessage);
       return response;

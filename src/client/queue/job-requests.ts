@@ -1,7 +1,7 @@
 /** Looks up messages by id, finished or not, with retries. */
 import { API_TABLE, ZERO_UUID } from '../../kafka-wire/index.ts';
 import type { Decoded } from '../../kafka-wire/index.ts';
-import { ClientError, refuseUnlessOk } from '../client-error.ts';
+import { refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { sourceName } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
@@ -22,10 +22,6 @@ export function getJobs(
   const { topic, group = '' } = source;
   const { schema } = API_TABLE.messageGet;
   const request = async (node: number): Promise<JobsResponse> => {
-    if ((await kafka.link(node)).version(schema) === null) {
-      const message = `node ${node} is too old to look up jobs and their results: upgrade the cluster`;
-      throw new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
-    }
     const response = await kafka.on(
       node,
       schema,

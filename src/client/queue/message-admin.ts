@@ -37,10 +37,7 @@ export class MessageAdmin {
     this.#kafka = kafka;
   }
 
-  /**
-   * Use one object for the steps of a redrive, one after the other. A retry moves no message twice. Below feature level 6, it does
-   * not count those of the lost response.
-   */
+  /** Use one object for the steps of a redrive, one after the other. A retry moves no message twice. */
   redrive(topic: string, { max, only, filter, cursor = null }: RedriveStep): Promise<RedriveProgress> {
     this.#runId ??= Buffer.from(this.#kafka.ports.random.bytes(9)).toString('base64url');
     const step = { runId: this.#runId, step: (this.#steps += 1) };

@@ -4,7 +4,7 @@ import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
 import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { queueOperation } from './queue-operation.ts';
-import { sourceName, topicIdOf } from './queue-requests.ts';
+import { sourceName } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
 import { onQueueNode } from './queue-route.ts';
 
@@ -45,9 +45,9 @@ export interface SubscriptionCounts extends Readonly<Record<PeekState, number>> 
 
 export interface QueueDescription {
   readonly name: string;
-  /** Its name and virtual host for AMQP and the other queue protocols. Null if the node is too old to report them. */
-  readonly displayName: string | null;
-  readonly vhost: string | null;
+  /** Its name and virtual host for AMQP and the other queue protocols. */
+  readonly displayName: string;
+  readonly vhost: string;
   /** `queue` or `subscriptions`. */
   readonly mode: string;
   readonly partitions: number;
@@ -165,14 +165,14 @@ export class QueueAdmin {
       const request = { topic, group, maxBytes: QUEUE_LIMITS.bytes, ...wanted };
       const response = await this.#kafka.on(node, API_TABLE.queuePeek.schema, request);
       refuseUnlessOk(response.errorCode, `peek at ${sourceName(source)}`, response.errorMessage);
-      const topicId = topicIdOf(this.#kafka, topic, response.topicId);
+      const { topicId } = response;
       return response.messages.map((message) => ({ ...message, topicId }));
     });
   }
 
   /** Discards the messages that no consumer holds, and resolves to their number. */
   purge(source: QueueSource, onProgress?: OnProgress): Promise<number> {
-    return this.#inSteps(source, 'purgeStep', {}, { action: 'purge' }, onProgress);
+    return this.#inSteps(source, 'purgeStep', {}, onProgress);
   }
 
   /** Discards one message. False if it is finished or, without `running`, a consumer holds it. */
@@ -182,15 +182,15 @@ export class QueueAdmin {
 
   /** Makes up to `max` buried or delayed messages ready, and resolves to their number. */
   kick(source: QueueSource, state: 'buried' | 'delayed', max: number, onProgress?: OnProgress): Promise<number> {
-    return this.#inSteps(source, 'kickStep', { state, max }, { action: `kick-${state}`, maxMessages: max }, onProgress);
+    return this.#inSteps(source, 'kickStep', { state, max }, onProgress);
   }
 
-  /** Up to `max` unfinished messages that keep coming back from their consumers, most often first. Needs feature level 7. */
+  /** Up to `max` unfinished messages that keep coming back from their consumers, most often first. */
   returning(source: QueueSource, max: number): Promise<readonly ReturningMessage[]> {
     return queueOperation(this.#kafka, 'returning', source, { max });
   }
 
-  /** An existing subscription keeps its position. Configs need feature level 3: below it, the code is `UNSUPPORTED_VERSION`. */
+  /** Creates the subscription if it is missing, and sets its configs. An existing one keeps its position. */
   async subscribe(source: QueueSource, from: 'earliest' | 'latest', configs: ConfigChanges = {}): Promise<void> {
     await this.#control(source, { action: `subscribe-${from}`, configs: configList(configs) });
   }
@@ -204,21 +204,16 @@ export class QueueAdmin {
     await this.#control(source, { action: 'unsubscribe' });
   }
 
-  /** Each step has its own timeout and retries. A node below release 0.6.0 gets `whole` instead. */
+  /** Each step has its own timeout and retries. */
   async #inSteps(
     source: QueueSource,
     operation: string,
     input: object,
-    whole: ControlFields,
     onProgress: OnProgress | undefined,
   ): Promise<number> {
     const send = (cursor?: string): Promise<Step> =>
       queueOperation(this.#kafka, operation, source, { ...input, cursor });
-    let step = await send().catch(async (error: unknown): Promise<Step> => {
-      if (!(error instanceof ClientError) || error.code !== 'UNSUPPORTED_VERSION') throw error;
-      const count = await this.#control(source, whole);
-      return { count, total: count, cursor: null };
-    });
+    let step = await send();
     for (;;) {
       onProgress?.(step.count, Math.max(step.count, step.total));
       if (step.cursor === null) return step.count;
@@ -230,10 +225,6 @@ export class QueueAdmin {
     const { topic, group = '' } = source;
     return onQueueNode(this.#kafka, topic, async (node) => {
       const { schema } = API_TABLE.queueControl;
-      if ((fields.configs?.length ?? 0) > 0 && (await this.#kafka.link(node)).version(schema) === 0) {
-        const message = `node ${node} is too old for the configs of a subscription: upgrade the cluster`;
-        throw new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
-      }
       const response = await this.#kafka.on(node, schema, { topic, group, ...fields });
       refuseUnlessOk(response.errorCode, `${fields.action} on ${sourceName(source)}`, response.errorMessage);
       return response.count;

@@ -15,10 +15,6 @@ export function queueOperation<Output>(
   const [{ schema }, { topic, group = '' }] = [API_TABLE.queueOperation, source];
   const request = { topic, group, operation, input: Buffer.from(JSON.stringify(input)) };
   return onQueueNode(kafka, topic, async (node) => {
-    if ((await kafka.link(node)).version(schema) === null)
-      throw new ClientError('refused', `node ${node} is too old for ${operation}: upgrade the cluster`, {
-        code: 'UNSUPPORTED_VERSION',
-      });
     const { errorCode, errorMessage, output } = await kafka.on(node, schema, request);
     refuseUnlessOk(errorCode, `${operation.replace(/Step$/, '')} on ${sourceName(source)}`, errorMessage);
     if (output === null) throw new ClientError('protocol', 'empty QueueOperation response');

@@ -6,7 +6,6 @@ import {
   QUEUE_LIMITS,
   REPORT_SUPPORT,
   SETTLE_ACTIONS,
-  ZERO_UUID,
 } from '../../kafka-wire/index.ts';
 import type { QueueReceiveResponse } from '../../kafka-wire/index.ts';
 import { ClientError, refusal, refuseUnlessOk } from '../client-error.ts';
@@ -77,11 +76,6 @@ export function sourceName({ topic, group = '' }: QueueSource): string {
   return group === '' ? topic : `${topic} (group ${group})`;
 }
 
-/** An older node does not tell the id, and leaves it to the client's metadata. */
-export function topicIdOf(kafka: KafkaClient, topic: string, told: string): string {
-  return told === ZERO_UUID ? (kafka.metadata.topics.get(topic)?.id ?? told) : told;
-}
-
 /** The lock was granted by a cluster that the client has left. */
 export function isFromFormerCluster(kafka: KafkaClient, { origin }: Receipt): boolean {
   return origin !== undefined && origin.moves !== kafka.moves;
@@ -109,7 +103,7 @@ export async function pollMessages(
   const response = await kafka.on(node, API_TABLE.queueReceive.schema, request, waitMs + kafka.requestTimeoutMs);
   refuseUnlessOk(response.errorCode, `receive from ${sourceName(source)}`, response.errorMessage);
   results?.setKept(response.reports === REPORT_SUPPORT.results);
-  const origin = { topicId: topicIdOf(kafka, topic, response.topicId), moves };
+  const origin = { topicId: response.topicId, moves };
   return { ...response, messages: response.messages.map((message) => Object.assign(message, { origin })) };
 }
 
@@ -172,16 +166,7 @@ async function sendSettlements(
   if (response.results.length !== settlements.length) throw new ClientError('protocol', `${what}: results are missing`);
   // Only a delivery turns them off. A node that does not know the topic yet responds here too.
   if (response.reports === REPORT_SUPPORT.results) results?.setKept(true);
-  return response.results.map((code, at) => {
-    if (code !== 0) return code === STALE ? 'stale' : refusal(code, what, response.errorMessage);
-    return (response.reports === REPORT_SUPPORT.none ? unsupportedReport(settlements[at]) : null) ?? 'ok';
-  });
-}
-
-/** An error that could not be stored is no reason to fail its settlement. */
-function unsupportedReport(settlement: Settlement | undefined): ClientError | null {
-  if (settlement?.report === undefined || (settlement.action !== 'ack' && settlement.action !== 'renew')) return null;
-  const what = settlement.action === 'ack' ? 'the message was acknowledged, but its result' : 'progress';
-  const message = `${what} needs feature level 3: upgrade the nodes and run \`flotilla cluster upgrade\``;
-  return new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
+  return response.results.map((code) =>
+    code === 0 ? 'ok' : code === STALE ? 'stale' : refusal(code, what, response.errorMessage),
+  );
 }

@@ -1,6 +1,6 @@
 /** Sets, lists and deletes the schedules of a queue, with retries. Rejects with `ClientError`. */
 import { API_TABLE } from '../../kafka-wire/index.ts';
-import type { ApiSchema, Decoded } from '../../kafka-wire/index.ts';
+import type { Decoded } from '../../kafka-wire/index.ts';
 import type { MissedPolicy, ScheduleDefinition, ScheduleStatus } from '../../message/index.ts';
 import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
@@ -33,7 +33,7 @@ export class ScheduleAdmin {
 
   set(topic: string, definition: ScheduleDefinition): Promise<ScheduleStatus> {
     const { schema } = API_TABLE.scheduleSet;
-    return this.#call(topic, schema, async (node) => {
+    return onQueueNode(this.#kafka, topic, async (node) => {
       const response = await this.#kafka.on(node, schema, { topic, ...definition, everyMs: definition.everyMs ?? -1 });
       refuseUnlessOk(response.errorCode, `set schedule ${definition.name} of ${topic}`, response.errorMessage);
       const [schedule] = response.schedules;
@@ -45,7 +45,7 @@ export class ScheduleAdmin {
   /** Resolves to whether it existed. After a lost response, the retry finds that it did not. */
   delete(topic: string, name: string): Promise<boolean> {
     const { schema } = API_TABLE.scheduleDelete;
-    return this.#call(topic, schema, async (node) => {
+    return onQueueNode(this.#kafka, topic, async (node) => {
       const response = await this.#kafka.on(node, schema, { topic, name });
       refuseUnlessOk(response.errorCode, `delete schedule ${name} of ${topic}`, response.errorMessage);
       return response.existed;
@@ -54,18 +54,10 @@ export class ScheduleAdmin {
 
   list(topic: string): Promise<readonly ScheduleStatus[]> {
     const { schema } = API_TABLE.scheduleList;
-    return this.#call(topic, schema, async (node) => {
+    return onQueueNode(this.#kafka, topic, async (node) => {
       const response = await this.#kafka.on(node, schema, { topic });
       refuseUnlessOk(response.errorCode, `list the schedules of ${topic}`, response.errorMessage);
       return response.schedules.map(statusOf);
-    });
-  }
-
-  #call<Value>(topic: string, schema: ApiSchema, request: (node: number) => Promise<Value>): Promise<Value> {
-    return onQueueNode(this.#kafka, topic, async (node) => {
-      if ((await this.#kafka.link(node)).version(schema) !== null) return request(node);
-      const message = `node ${node} is too old for schedules: upgrade the cluster`;
-      throw new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
     });
   }
 }

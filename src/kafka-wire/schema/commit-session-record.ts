@@ -1,4 +1,4 @@
-/** The record of `__transaction_state` that holds the last commit of a client session. Needs feature level 5. */
+/** The record of `__transaction_state` that holds the last commit of a client session. */
 import type { DataSchema } from './field.ts';
 
 /** Flotilla's own, far from Kafka's key types. */

@@ -19,13 +19,13 @@ export const QUEUE_LIMITS = {
 /** The position is the code on the wire. `retry` follows the retry schedule; `return` and `postpone` use no attempt. */
 export const SETTLE_ACTIONS = ['ack', 'retry', 'return', 'reject', 'bury', 'renew', 'postpone'] as const;
 /**
- * Why a worker returns or postpones a job that it has started. Older clients do not say. A handler that has ignored a shutdown has
+ * Why a worker returns or postpones a job that it has started. A handler that has ignored a shutdown has
  * its job postponed with `shutdown` if it runs on, and returned with `terminated` if its thread was ended.
  */
 export const INTERRUPTIONS = ['none', 'shutdown', 'lock-lost', 'terminated'] as const;
 
-/** Which reports a node wants with settlements. `errors` includes progress. Older nodes leave the field out, which reads as `none`. */
-export const REPORT_SUPPORT = { none: 0, errors: 1, results: 2 } as const;
+/** Which reports a node wants with settlements. `errors` includes progress. */
+export const REPORT_SUPPORT = { errors: 1, results: 2 } as const;
 const REPORTS = { reports: 'int8 0+ tag 0 = 0' } as const;
 
 export const FIRST = { versions: [0, 0], flexible: 0 } as const;
@@ -72,7 +72,7 @@ export const queueReceive = {
     messages: struct('[]', { ...MESSAGE, token: 'int64', lockMs: 'int64' }),
     /** Deliveries to this consumer whose locks have ended. They occupy its prefetch until they are settled. */
     revoked: struct('[] 0+ tag 1', { ...POSITION, token: 'int64' }),
-    /** Of these messages. Older nodes leave it out, which reads as zero. */
+    /** Of these messages. */
     topicId: 'uuid 0+ tag 2',
   },
 } as const satisfies ApiSchema;
@@ -125,8 +125,8 @@ export const queueDescribe = {
     topics: struct('[]', {
       topic: 'string',
       /** The queue's own name and virtual host. A truncated topic name does not reveal them. */
-      displayName: 'string? 1+ = null',
-      vhost: 'string? 1+ = null',
+      displayName: 'string 1+',
+      vhost: 'string 1+',
       mode: 'string',
       partitions: 'int32',
       configs: struct('[]', { name: 'string', value: 'string' }),
@@ -230,7 +230,7 @@ export const queueCommit = {
     isRepeat: 'bool 1+',
     producerId: 'int64 1+ = -1',
     coordinator: 'int32 1+',
-    /** The next offsets of group members, each fenced by its member's generation. They need feature level 7. */
+    /** The next offsets of group members, each fenced by its member's generation. */
     positions: struct('[] 2+', {
       group: 'string',
       memberId: 'string',
@@ -238,7 +238,7 @@ export const queueCommit = {
       topic: 'string',
       topicId: 'uuid',
       ...POSITION,
-      /** Stored with the offset. Older nodes ignore it. */
+      /** Stored with the offset. */
       metadata: 'string 2+ tag 0',
     }),
   },

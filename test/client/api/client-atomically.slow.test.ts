@@ -167,18 +167,6 @@ it('takes the largest message of a plain send, several batches, and more commits
   expect((await run(input.counts())).ready).toBe(304);
 });
 
-it('below feature level 5, repeats an unanswered commit only if it has an ack, and never applies it twice', async () => {
-  const { client, output, move, texts, take, failure } = await start({ settings: { 'feature.level.initial': 4 } });
-  const unknown = { outcome: 'unknown', kind: 'unreachable', retriable: false };
-  loseCommit('request');
-  expect(await failure(move(await take('a')))).toBeNull();
-  loseCommit('response');
-  expect(await failure(move(await take('b')))).toMatchObject(unknown);
-  loseCommit('response');
-  expect(await failure(client.atomically((tx) => tx.send(output, 'c')))).toMatchObject(unknown);
-  expect(await texts(output)).toEqual(['a', 'b', 'c']);
-});
-
 it('keeps the lock of a received job while the commit waits for its coordinator', async () => {
   const { output, run, move, texts, take, sleep } = await start();
   const spy = vi.spyOn(TransactionPool.prototype, 'begin').mockImplementation(async function (...given) {
@@ -270,20 +258,4 @@ it('traces its sends, finishes a commit before it closes, and refuses later ones
   expect(await run(Promise.all([commit(), client.close()]))).toEqual(['value', undefined]);
   expect(await failure(commit())).toMatchObject({ outcome: 'aborted', kind: 'closed' });
   expect(await run(output.peek())).toMatchObject([{ id: spans[0].id, headers: { traceparent: 't' } }]);
-});
-
-it('asks for the upgrade below feature level 4, and of a node without the request', async () => {
-  const { cluster, output, move, texts, take, run, failure } = await start({
-    settings: { 'feature.level.initial': 3 },
-  });
-  const refused = {
-    outcome: 'aborted',
-    code: 'UNSUPPORTED_VERSION',
-    message: expect.stringContaining('cluster upgrade'),
-  };
-  expect(await failure(move(await take('a')))).toMatchObject(refused);
-  const old = openClient(cluster.client({ versionEnds: new Map([['QueueCommit', -1]]) }), vi.fn());
-  const queue = await run(old.queue('out'));
-  expect(await failure(old.atomically((tx) => tx.send(queue, 'b')))).toMatchObject(refused);
-  expect(await texts(output)).toEqual([]);
 });

@@ -140,9 +140,8 @@ it.each([
   ['is still open', {}, (client, message) => Promise.all([ack(client, message), ack(client, message)])],
   ['another client', {}, (_client, message, other) => ack(other, message)],
   ['a result only for a job', {}, (client, message) => client.atomically((tx) => tx.ack(message, { result: 1 }))],
-  ['feature level 7', {}, ack, { 'feature.level.initial': 6 }],
-])('refuses: %s', async (text, options, act, settings = {}) => {
-  const { cluster, client, connect, errors, run } = await start(1, { settings });
+])('refuses: %s', async (text, options, act) => {
+  const { cluster, client, connect, errors, run } = await start(1);
   const other = connect();
   await run(client.consume('t', (message) => act(client, message, other), { group: 'g', ...options }));
   await cluster.until(() => errors.length > 0);

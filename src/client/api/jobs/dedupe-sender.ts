@@ -52,13 +52,6 @@ export function onlyIdHeaders(options: DedupeOptions): RecordHeader[] | null {
   return id.length > SHORT_ID ? null : [{ key: HEADERS.dedupeId, value: keptCopy(id) }];
 }
 
-/** A node from before job ids reports them as it would a misspelt header. */
-function withUpgradeHint(error: ClientError): ClientError {
-  if (error.code === null || !error.message.includes(`"${HEADERS.jobId}": unknown header`)) return error;
-  const message = 'jobId needs feature level 4: upgrade the nodes and run `flotilla cluster upgrade`';
-  return new ClientError('refused', message, { code: error.code, cause: error });
-}
-
 const forgotten = (topic: string, partition: number): Sent => ({ id: null, topic, partition, offset: null });
 
 function sent(topic: string, partition: number, offset: number, duplicate: boolean): Sent {
@@ -119,7 +112,7 @@ export class DedupeSender {
       this.#producer.push(record, (result) => {
         if (result instanceof ClientError) {
           const jobId = result.code === 'POLICY_VIOLATION' ? headerText(record.headers ?? [], HEADERS.jobId) : null;
-          if (jobId === null) return reject(withUpgradeHint(result));
+          if (jobId === null) return reject(result);
           refusal = result;
           return this.#track(this.#duplicateOf(record.topic, jobId, result).then(resolve, reject));
         }

@@ -1,4 +1,4 @@
-/** The public types of `flotilla/client` for flow control. All of it needs feature level 3. */
+/** The public types of `flotilla/client` for flow control. */
 import type { Duration } from '../topics/topic-types.ts';
 
 export interface Backoff {

@@ -254,10 +254,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   postpone(delay: Duration): Promise<boolean> {
     const delayMs = milliseconds('delay', delay);
     if (delayMs > DURATION_MAX_MS) throw invalid('delay', `at most ${DURATION_MAX_MS} ms`, delay);
-    return (
-      this.#result ??
-      this.#settled(this.#send('postpone', delayMs).catch((error: unknown) => this.#retryInstead(delayMs, error)))
-    );
+    return this.#result ?? this.#settled(this.#send('postpone', delayMs));
   }
 
   reject(options?: { readonly error?: unknown }): Promise<boolean> {
@@ -284,8 +281,6 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
       if (this.#result !== null) return false;
       // Callers often do not wait, and a node that is briefly away must not end their process.
       const [sent] = await Promise.allSettled([this.#send('renew', undefined, next.report)]);
-      const error: unknown = sent.status === 'rejected' ? sent.reason : null;
-      if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') throw error;
       const isStored = sent.status === 'fulfilled' && sent.value;
       this.#sawLockLost ||= !isStored;
       return isStored;
@@ -293,17 +288,6 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     const next = { report, isSent: false, stored: (earlier?.stored ?? Promise.resolve()).then(send, send) };
     this.#progress = next;
     return next.stored;
-  }
-
-  /** An older cluster refuses `postpone`. Left unsettled, the job would occupy its worker's prefetch. */
-  async #retryInstead(delayMs: number, cause: unknown): Promise<never> {
-    const code = cause instanceof ClientError ? cause.code : null;
-    if (code !== 'UNSUPPORTED_VERSION' && code !== 'INVALID_REQUEST') throw cause;
-    const message =
-      'postpone needs feature level 4, so this attempt has failed: upgrade the nodes and run `flotilla cluster upgrade`';
-    const error = new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION', cause });
-    await this.#send('retry', delayMs, describeError(error));
-    throw error;
   }
 
   #settled(result: Promise<boolean>): Promise<boolean> {

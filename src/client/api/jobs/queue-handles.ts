@@ -5,7 +5,7 @@ import { ClientError } from '../../client-error.ts';
 import { Deadlines } from '../../deadlines.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../../producer.ts';
-import { declareSubscription, setPaused } from '../../queue/declare.ts';
+import { setPaused } from '../../queue/declare.ts';
 import { backoffText } from '../../queue/flow-configs.ts';
 import { policyConfigs, SUBSCRIBE_OPTIONS } from '../../queue/policy-configs.ts';
 import { HistoryAdmin } from '../../queue/history-admin.ts';
@@ -397,7 +397,7 @@ export class FanoutHandle implements Fanout {
     const { kafka } = this.#context;
     const source = { topic: this.name, group: text('group', group) };
     const from = oneOf('from', options.from ?? 'earliest', ['earliest', 'latest']);
-    await kafka.within(declareSubscription(kafka, source, from, policyConfigs(options)));
+    await kafka.within(new QueueAdmin(kafka).subscribe(source, from, policyConfigs(options)));
     return new SubscriptionHandle(this.#context, this.name, group);
   }
 }
