@@ -2,7 +2,7 @@
  * The queue state machine against a model that keeps one object per message.
  *
  * The machine runs on tiny pages that are evicted after each checkpoint. A follower receives its changes as control records
- * and takes over at every failover.
+ * and takes over at every failover. Its consumers handle each message by itself, so none becomes a suspect.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -26,7 +26,7 @@ class Model {
   }
 
   move(message, state, more = {}) {
-    Object.assign(message, { state, holder: null, dueAt: null, yields: false, place: null }, more);
+    Object.assign(message, { state, holder: null, dueAt: null, yields: false, place: null, isInGrace: false }, more);
     if (state === 'ready' && message.yields) message.place = this.logEnd();
     if (state !== null) return;
     this.messages = this.messages.filter((each) => each !== message);
@@ -38,7 +38,7 @@ class Model {
   }
 
   fail(message, delayMs) {
-    if (message.attempts >= (this.policy.deliveryLimit ?? Infinity)) this.deadLetter(message);
+    if (message.attempts - message.requeues >= (this.policy.deliveryLimit ?? Infinity)) this.deadLetter(message);
     else if (delayMs > 0) this.move(message, 'delayed', { dueAt: this.clock.time + delayMs, yields: true });
     else this.move(message, 'ready');
   }
@@ -46,18 +46,20 @@ class Model {
   settle(message, { kind, delayMs }) {
     if (kind === 'ack') this.move(message, null);
     else if (kind === 'release') this.fail(message, delayMs);
-    else if (kind === 'retry') this.fail(message, RETRY_MS[Math.min(message.attempts, 2) - 1]);
+    else if (kind === 'retry') this.fail(message, RETRY_MS[Math.min(message.attempts - message.requeues, 2) - 1]);
     else if (kind === 'return' && delayMs > 0)
       this.move(message, 'delayed', { attempts: message.attempts - 1, dueAt: this.clock.time + delayMs, yields: true });
     else if (kind === 'return') this.move(message, 'ready', { attempts: message.attempts - 1, yields: delayMs === 0 });
     else if (kind === 'reject') this.deadLetter(message);
     else if (kind === 'bury') this.move(message, 'buried');
-    else message.deadline = this.clock.time + LOCK_MS;
+    else Object.assign(message, { deadline: this.clock.time + LOCK_MS, isInGrace: false });
   }
 
   tick() {
     const { time } = this.clock;
     for (const message of this.messages) {
+      if (message.isInGrace && message.deadline <= time)
+        this.move(message, 'ready', { requeues: message.requeues + 1 });
       if (message.state === 'acquired' && message.deadline <= time) this.fail(message, 0);
       if (message.state === 'delayed' && message.dueAt <= time) this.move(message, 'ready', { yields: message.yields });
       if (['ready', 'delayed'].includes(message.state) && message.expiresAt <= time) this.deadLetter(message);
@@ -124,9 +126,10 @@ class System {
   consumer(holder) {
     if (!this.consumers.has(holder)) {
       const selector = holder === 'even' ? ([offset]) => offset % 2 === 0 : undefined;
-      this.consumers.set(holder, this.machine.attach({ holder, prefetch: 5, selector }));
+      this.consumers.set(holder, this.machine.attach({ holder, prefetch: 5, selector, isolation: 'none' }));
       for (const message of this.model.messages)
-        if (message.holder === `was ${holder}`) Object.assign(message, { holder, deadline: this.clock.time + LOCK_MS });
+        if (message.holder === `was ${holder}`)
+          Object.assign(message, { holder, deadline: this.clock.time + LOCK_MS, isInGrace: false });
     }
     return this.consumers.get(holder);
   }
@@ -142,7 +145,16 @@ class System {
     const run = { ...plainRun(first, this.end - 1, 10), state, priority, mark: dueAt ?? 0, expiresAt };
     for (const replica of this.replicas) replica.state.publish({ ...run, key: keyed ? hashOf(key) : 0 });
     for (let offset = first; offset < this.end; offset += 1)
-      this.model.messages.push({ offset, state, priority, dueAt, expiresAt, attempts: 0, key: keyed ? key : null });
+      this.model.messages.push({
+        offset,
+        state,
+        priority,
+        dueAt,
+        expiresAt,
+        attempts: 0,
+        requeues: 0,
+        key: keyed ? key : null,
+      });
   }
 
   take({ holder, count }) {
@@ -163,6 +175,9 @@ class System {
       const message = this.model.messages.find(({ offset }) => offset === receipt.offset);
       if (message === undefined) return 'finished';
       if (message.state !== 'acquired' || message.receipt !== receipt) return 'stale';
+      // Until its holder is back, the machine cannot know that the message is independent of the others.
+      if (settlement.kind === 'renew' && this.policy.deliveryLimit !== null)
+        this.consumer(message.holder.replace('was ', ''));
       this.model.settle(message, settlement);
       return 'ok';
     });
@@ -196,6 +211,7 @@ class System {
       Object.assign(message, {
         holder: `was ${message.holder.replace('was ', '')}`,
         deadline: this.clock.time + GRACE_MS,
+        isInGrace: true,
       });
   }
 
