@@ -35,25 +35,24 @@ export function scenarioOf(name: string): Scenario {
 }
 
 /** Each name has its own draw, so a new scenario changes few seeds. */
-function drawSome(random: Random, scenarios: object, count: number, isUpgraded: boolean): readonly string[] {
+function drawSome(random: Random, scenarios: object, count: number): readonly string[] {
   return Object.keys(scenarios)
-    .filter((name) => !isUpgraded || scenarioOf(name).worksAtLevel2 === true)
     .map((name) => ({ name, rank: random.fork(name).fraction() }))
     .sort((left, right) => left.rank - right.rank)
     .slice(0, count)
     .map(({ name }) => name);
 }
 
-export function drawAdapters(random: Random, isUpgraded = false, onlyJobs = false): AdapterShape {
+export function drawAdapters(random: Random, onlyJobs = false): AdapterShape {
   const pick = <T>(label: string, first: T, ...others: readonly T[]): T =>
     [first, ...others][random.fork(label).below(others.length + 1)] ?? first;
   const ending = pick('ending', 'plain', 'plain', 'rebuild', 'rebuild', 'full disk', 'blackout');
   const drawn = onlyJobs
-    ? drawSome(random, JOB_SCENARIOS, 3, isUpgraded)
+    ? drawSome(random, JOB_SCENARIOS, 3)
     : [
-        ...drawSome(random, AMQP_SCENARIOS, 3, isUpgraded),
-        ...drawSome(random, OTHER_SCENARIOS, 2, isUpgraded),
-        ...drawSome(random, JOB_SCENARIOS, 1, isUpgraded),
+        ...drawSome(random, AMQP_SCENARIOS, 3),
+        ...drawSome(random, OTHER_SCENARIOS, 2),
+        ...drawSome(random, JOB_SCENARIOS, 1),
       ];
   return {
     // They take the place of another scenario, to keep the seed cheap.

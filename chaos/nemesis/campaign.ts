@@ -7,6 +7,7 @@
  * ```
  * The seed, the shape and the decisions are the whole run: done again they give the same hash.
  */
+import { FLOOR_LEVEL } from '../../src/platform/feature-level/index.ts';
 import { seededRandom } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { adapterSettings, AdapterWorkload } from '../adapters/index.ts';
@@ -168,8 +169,7 @@ export async function passingCampaign(options: CampaignOptions): Promise<Campaig
 export function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
   const { nodes, voters, sizes, adapters, workload } = shape;
   const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters ? adapterSettings(adapters) : [])];
-  if (typeof shape.upgradeAt === 'number')
-    settings.push(`feature.level.initial=${shape.upgradeFrom ?? (adapters || workload.queues ? 2 : 1)}`);
+  if (typeof shape.upgradeAt === 'number') settings.push(`feature.level.initial=${FLOOR_LEVEL}`);
   const { segmentBytes } = workload;
   const stage = new Stage({
     seed,

@@ -11,7 +11,7 @@
  * | membership   | voters changed, disks replaced, nodes away for long, more brokers than voters                        |
  * | transactions | transactions, consume-transform-produce, producers that must not repeat themselves, groups           |
  * | powerloss    | machines without power, one or all, under both flush modes                                           |
- * | upgrade      | rolling restarts, kills and slow links while the feature level is raised from 1, 2, 3 or 4           |
+ * | upgrade      | rolling restarts, kills and slow links while the feature level is raised from the floor              |
  * | queues       | the default faults, always with the queue workload                                                   |
  * | adapters     | always with the adapter workload; faults of processes, networks, disks and clocks                    |
  * | jobs         | like adapters, with only the scenarios of the job features                                           |

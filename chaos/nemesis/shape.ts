@@ -56,12 +56,10 @@ export interface CampaignShape {
   readonly milliseconds: number;
   /** How one node is away for a while after that, and the others must do without it; absent: none is. */
   readonly leftOut?: LeftOut;
-  /** The cluster is upgraded this many milliseconds into the run, from feature level 1, or from 2 if it has queues or adapters.
+  /** The cluster is upgraded this many milliseconds into the run, from the floor.
    * Null or absent: it starts at the newest level.
    */
   readonly upgradeAt?: number | null;
-  /** Another feature level to start from. */
-  readonly upgradeFrom?: number;
   /**
    * After the final checks: elections without a write, and an outage with a late replica. Needs three nodes, and
    * neither workers nor adapters.
@@ -253,37 +251,27 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
     stormMs === null ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload)) : oneStorm(stormMs);
   const onlyJobs = profile === 'jobs';
   const isChosen = onlyJobs || fixedAdapters?.scenarios !== undefined;
-  // Workers need the newest feature level.
-  const mayUpgrade = shape.storms === undefined && workers === 1 && (!hasQueues || profile === 'upgrade') && !isChosen;
+  const mayUpgrade = shape.storms === undefined && (!hasQueues || profile === 'upgrade') && !isChosen;
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
-  const isUpgraded = typeof (shape.upgradeAt === undefined ? upgradeAt : shape.upgradeAt) === 'number';
-  const isFromLaterLevel = isUpgraded && shape.upgradeAt === undefined && random.fork('upgrade from').below(2) === 0;
   const adapters = hasAdapters
     ? {
-        ...drawAdapters(random.fork('adapters'), isUpgraded, onlyJobs),
+        ...drawAdapters(random.fork('adapters'), onlyJobs),
         ...(shape.storms && { rebuild: false }),
         ...fixedAdapters,
       }
     : null;
   const swarm = withCommitFaults(adapters, faultProfile, drawFaults(random.fork('faults'), PROFILES[faultProfile]));
   const epilogues = drawEpilogues(random.fork('epilogues'), options, machines >= 3 && !hasAdapters);
-  // Level 7 ranks logs differently, and a cluster may stay below it for long.
-  const staysAtLevel6 = epilogues.quietOutage && !isUpgraded && !hasQueues && random.fork('level').below(2) === 0;
   return {
     profile,
     flush: oneOf(random.fork('flush'), 'always', 'always', 'always', 'always', 'always', 'always', 'os', 'interval'),
     timeouts,
-    settings: [
-      ...drawSettings(random.fork('settings'), workload),
-      ...timeoutSettings(timeouts),
-      ...(staysAtLevel6 ? ['feature.level.initial=6'] : []),
-    ],
+    settings: [...drawSettings(random.fork('settings'), workload), ...timeoutSettings(timeouts)],
     faults: options.faults ?? (usesEngine ? withQueueFaults(random.fork('queue faults'), swarm) : swarm),
     pace: drawPace(random.fork('pace')),
     // A replay of a build that did not know it had none.
     creepMs: shape.storms === undefined && random.fork('clocks').below(2) === 0 ? 0.002 : 0,
     upgradeAt,
-    ...(isFromLaterLevel && { upgradeFrom: 3 + random.fork('later level').below(2) }),
     // Replay files and hints fix the storms. Those that name no sizes keep the defaults.
     sizes:
       shape.storms === undefined

@@ -9,7 +9,7 @@ import { BYTE_DAMAGE, DISRUPTIONS, LIVE_DAMAGE } from './faults.ts';
 import type { RotFaultName } from './faults.ts';
 
 /** Parts of a campaign that this profile does not have. */
-type Unused = 'adapters' | 'leftOut' | 'upgradeAt' | 'upgradeFrom' | 'creepMs';
+type Unused = 'adapters' | 'leftOut' | 'upgradeAt' | 'creepMs';
 
 export interface RotShape extends Omit<CampaignShape, 'profile' | 'faults' | Unused> {
   readonly profile: 'rot';

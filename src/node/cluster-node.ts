@@ -59,6 +59,7 @@ import { makeSecurity, makeClients, makeCoordinators } from './client-wiring.ts'
 import { makeController, makeControllerClient, commandPort } from './command-wiring.ts';
 import { mayForward } from './controller-wiring.ts';
 import { FeatureLevels } from './feature-levels.ts';
+import { FloorRaise } from './floor-raise.ts';
 import { makeBootstrap } from './founding.ts';
 import { HealthMonitor } from './health/index.ts';
 import { LazyMirrors } from './lazy-mirrors.ts';
@@ -88,6 +89,7 @@ export class ClusterNode implements NodeParts {
   readonly transport: PeerTransport;
   readonly rpc: Rpc;
   readonly versions: FeatureLevels;
+  readonly floor: FloorRaise;
   readonly replicas: Replicas;
   readonly history: MetadataHistory;
   readonly hosting: Hosting;
@@ -215,6 +217,7 @@ export class ClusterNode implements NodeParts {
     this.health = new HealthMonitor(this, () => onHealth(this));
     this.scrub = nodeScrubber(this);
     this.maintenance = new LogMaintenance(options, image, this);
+    this.floor = new FloorRaise(this);
     this.services = this.#makeServices();
   }
 

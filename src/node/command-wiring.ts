@@ -4,7 +4,7 @@ import type { Millis, NodeId } from '../../raft/index.ts';
 import { Controller, ControllerClient } from '../cluster/controller/index.ts';
 import type { BrokerLife, CommandPort } from '../cluster/controller/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
-import { checkingNodes, emptyImage } from '../cluster/metadata/index.ts';
+import { checkingNodes, emptyImage, hasReachedFloor } from '../cluster/metadata/index.ts';
 import { CLIENT_SETTINGS, REQUEST_TIMEOUT } from '../partition/index.ts';
 import { contactOf, controllerSettings, suspectOf } from './controller-wiring.ts';
 import type { NodeParts } from './node-parts.ts';
@@ -40,7 +40,8 @@ function group(parts: NodeParts): MetadataGroup {
 
 export function makeControllerClient(parts: NodeParts, self: BrokerLife): ControllerClient {
   const { rpc, controller } = parts;
-  const knownController = (): NodeId | null => parts.metadataLeader;
+  // A controller below the floor could misread this release's commands.
+  const knownController = (): NodeId | null => (hasReachedFloor(parts.image()) ? parts.metadataLeader : null);
   return new ControllerClient(
     { self, clock: parts.options.ports.clock, rpc, controller, knownController },
     { ...CLIENT_SETTINGS, requestTimeout: millis(REQUEST_TIMEOUT + rpc.allowanceMs) },

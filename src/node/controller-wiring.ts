@@ -6,7 +6,7 @@ import { reportedSettings } from '../config/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { BrokerLife, ContactOf, Controller, RegisterBroker } from '../cluster/controller/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
-import { FeatureLevel, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
+import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import { DEFAULT_LISTENER, sharedGuards } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { isRegistered } from '../cluster/serving/index.ts';
@@ -53,11 +53,7 @@ export function registration(
     rack: config.rack,
     settings: reportedSettings(config),
     levels: THIS_SOFTWARE,
-    // An older controller would drop `machine`, but it does refuse a node that needs a higher level.
-    ...(config.machine !== config.node && {
-      machine: config.machine,
-      levels: { ...THIS_SOFTWARE, minLevel: FeatureLevel.V3 },
-    }),
+    ...(config.machine !== config.node && { machine: config.machine }),
     knownIncarnations: [store.standing.registered, ...store.standing.attempted].filter((known) => known !== null),
   };
 }

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../raft/index.ts';
 import type { MemberVersion, NodeVersions } from '../cluster/controller/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
-import { FeatureLevel, FIRST_RELEASE, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
+import { FeatureLevel, FLOOR_LEVEL, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
@@ -20,9 +20,9 @@ export class FeatureLevels implements NodeVersions {
     this.#voters = voters;
   }
 
-  /** A voter that this node has not seen since a restart during the bootstrap counts as level 1. */
+  /** A voter that this node has not seen since a restart during the bootstrap counts as one of the last release. */
   foundingLevel(): number {
-    const supported = this.#voters().map((node) => (this.softwareOf(node) ?? FIRST_RELEASE).maxLevel);
+    const supported = this.#voters().map((node) => this.softwareOf(node)?.maxLevel ?? FLOOR_LEVEL);
     return Math.min(this.#options.config.initialFeatureLevel ?? THIS_SOFTWARE.maxLevel, ...supported);
   }
 

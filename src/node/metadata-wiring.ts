@@ -2,6 +2,7 @@
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { MetadataGroup } from '../cluster/metadata-log/index.ts';
+import { hasReachedFloor } from '../cluster/metadata/index.ts';
 import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { NodeParts } from './node-parts.ts';
 
@@ -30,7 +31,7 @@ export function openMetadata(parts: NodeParts): ReturnType<typeof MetadataGroup.
       onLeadershipLost: () => parts.controller.onLeadershipLost(),
       onLeader: (leader) => {
         parts.metadataLeader = leader;
-        parts.mirrors.onImage();
+        if (hasReachedFloor(parts.image())) parts.mirrors.onImage();
         if (leader === null) return;
         parts.transport.updateIdentity({ empty: false });
         parts.client.onControllerKnown();

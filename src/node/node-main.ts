@@ -367,7 +367,7 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
     kafkaPort: running.node.kafkaPort,
     adminPort: listeners[0]?.port ?? 0,
   });
-  void link?.admitWorkers(running.node);
+  link?.admitWorkers(running.node);
   afterStart(config, real);
   if (config.voters.length === 1) return 'alone';
   return running.node.metadataLeader === config.node ? 'controller' : 'broker';

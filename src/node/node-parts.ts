@@ -29,6 +29,7 @@ import type { Rpc } from '../replication/rpc/index.ts';
 import type { Security } from '../security/index.ts';
 import type { ClientServer } from '../server/index.ts';
 import type { FeatureLevels } from './feature-levels.ts';
+import type { FloorRaise } from './floor-raise.ts';
 import type { HealthMonitor } from './health/index.ts';
 import type { LazyMirrors } from './lazy-mirrors.ts';
 import type { GroupOwner } from './node-groups.ts';
@@ -44,6 +45,7 @@ export interface NodeParts {
   readonly transport: PeerTransport;
   readonly rpc: Rpc;
   readonly versions: FeatureLevels;
+  readonly floor: FloorRaise;
   readonly replicas: Replicas;
   readonly history: MetadataHistory;
   readonly hosting: Hosting;

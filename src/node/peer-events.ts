@@ -1,9 +1,11 @@
 /** Builds the calls between nodes, and passes the peer transport's messages and events to the parts that need them. */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { BrokerLife } from '../cluster/controller/index.ts';
+import { isBelowFloor } from '../cluster/metadata/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerEvents } from '../replication/peer/index.ts';
 import { linkAllowance, Rpc } from '../replication/rpc/index.ts';
+import { refusalBelowFloor } from './floor-raise.ts';
 import type { NodeParts } from './node-parts.ts';
 import { peerAddresses } from './peer-wiring.ts';
 import { directoryEvents } from './replaced-directories.ts';
@@ -17,6 +19,7 @@ export function makeRpc(parts: NodeParts, self: BrokerLife): Rpc {
     ports,
     transport: parts.transport,
     mayFragment,
+    refusalOf: (method) => refusalBelowFloor(parts.image(), method),
     allowanceMs: linkAllowance(config.timing),
     largeItemBytes: config.thresholds?.relayedItem,
   });
@@ -28,6 +31,7 @@ export function peerEvents(parts: NodeParts): PeerEvents {
   return {
     onMessage: (from, group, message, attachment) => {
       if (parts.metadata === null && group === METADATA_GROUP) parts.hasHeardLeader ||= message.kind === 'append';
+      if (group !== METADATA_GROUP && isBelowFloor(parts.image())) return;
       if (parts.hosting.isPremature(group, message)) return;
       parts.hosting.beforeMessage(group, message.kind);
       if (message.kind === 'pre-vote') parts.quorums.offlineVoters.onPreVote(from.node, group, message);

@@ -4,6 +4,7 @@ import type { GroupId, NodeId } from '../../raft/index.ts';
 import { StartupRepair } from '../cluster/metadata-log/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
+import { hasReachedFloor } from '../cluster/metadata/index.ts';
 import { workerNodeId } from '../config/index.ts';
 import {
   deletedElsewhere,
@@ -82,7 +83,10 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
       giveWay(group, outcome);
     },
   });
-  store.onHoles((group) => repairs.onHoles(group));
+  // A partition's replica reports its holes when it starts.
+  store.onHoles((group) =>
+    group === METADATA_GROUP || hasReachedFloor(node.image()) ? repairs.onHoles(group) : undefined,
+  );
   store.onHoles((group) => ports.clock.defer(() => node.hosting.partition(...partitionOf(group))?.producers.onHoles()));
   store.onHoles((group) => node.hosting.partition(...partitionOf(group))?.queueHooks?.onHoles());
   store.onRewritten((group, from) => {

@@ -23,6 +23,7 @@ import { SettingsWatch } from './settings-watch.ts';
 
 type Listed =
   | 'versions'
+  | 'floor'
   | 'heldNames'
   | 'backups'
   | 'queueEngine'
@@ -63,13 +64,15 @@ interface PrivateServices {
 
 export function orderServices(node: OrderedNode, own: PrivateServices): readonly Service[] {
   return [
+    // Before the settings: both may refuse clients.
+    belowFloorToo(node.floor),
     new SettingsWatch(node),
     // Before any service that may write a new format.
-    node.versions,
-    { onImage: (image) => joinCluster(image, node.options.store, node.transport) },
+    belowFloorToo(node.versions),
+    belowFloorToo({ onImage: (image) => joinCluster(image, node.options.store, node.transport) }),
     own.controllerClient,
-    { onImage: (image) => node.controller.onApplied(image), stop: () => resign(node) },
-    own.peers,
+    belowFloorToo({ onImage: (image) => node.controller.onApplied(image), stop: () => resign(node) }),
+    belowFloorToo(own.peers),
     { onImage: (image, changes) => warnAboutTopics(node, image, changes) },
     node.heldNames,
     { onImage: (_image, changes) => deleteOffsets(node, changes) },
@@ -103,6 +106,15 @@ export function orderServices(node: OrderedNode, own: PrivateServices): readonly
     own.waiters,
     node.serving,
   ];
+}
+
+function belowFloorToo(service: Service): Service {
+  return {
+    runsBelowFloor: true,
+    start: () => service.start?.(),
+    onImage: (image, changes) => service.onImage?.(image, changes),
+    stop: () => service.stop?.(),
+  };
 }
 
 function resign({ metadata, controller }: OrderedNode): void {

@@ -1,9 +1,11 @@
 /** The life cycle of a node's services. `service-order.ts` lists them. */
-import { TopicChanges } from '../cluster/metadata/index.ts';
+import { hasReachedFloor, TopicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage, TopicChange } from '../cluster/metadata/index.ts';
 
 export interface Service {
-  /** Called once the metadata group runs. Images can arrive earlier, while its log is replayed. */
+  /** It also runs while the image is below the floor, or empty. Other services never see such an image. */
+  readonly runsBelowFloor?: true;
+  /** Called once the metadata group runs and has reached the floor. Images can arrive earlier, while its log is replayed. */
   start?(): void;
   /** Called with each metadata image, and the topics that changed since the previous one. */
   onImage?(image: MetadataImage, changes: readonly TopicChange[]): void;
@@ -15,21 +17,32 @@ export interface Service {
 export class Services {
   #list: readonly Service[];
   readonly #topicChanges = new TopicChanges();
+  #isStarted = false;
+  #hasReachedFloor = false;
 
   constructor(list: readonly Service[]) {
     this.#list = list;
   }
 
   start(): void {
-    for (const service of this.#list) service.start?.();
+    this.#isStarted = true;
+    for (const service of this.#list) if (this.#hasReachedFloor || service.runsBelowFloor) service.start?.();
   }
 
   onImage(image: MetadataImage): void {
+    if (!hasReachedFloor(image)) {
+      for (const service of this.#list) if (service.runsBelowFloor) service.onImage?.(image, []);
+      return;
+    }
+    const mustStart = this.#isStarted && !this.#hasReachedFloor;
+    this.#hasReachedFloor = true;
     const changes = this.#topicChanges.upTo(image);
     for (const service of this.#list) service.onImage?.(image, changes);
+    if (mustStart) for (const service of this.#list) if (!service.runsBelowFloor) service.start?.();
   }
 
   async stop(): Promise<void> {
+    this.#isStarted = false;
     for (const service of this.#list.toReversed()) {
       // A later image would start its timers again.
       if (service.stop !== undefined) this.#list = this.#list.filter((other) => other !== service);

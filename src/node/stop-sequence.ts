@@ -11,6 +11,7 @@ export async function stopSequence(parts: NodeParts): Promise<void> {
   const served = parts.lifecycle.state === 'serving';
   parts.serving.leave();
   parts.bootstrap.stop();
+  parts.floor.stop();
   parts.transport.stopDelaying();
   parts.queueEngine.stopDelaying();
   parts.health.stop();

@@ -18,45 +18,45 @@ async function levelAt(cluster, node) {
     clientSoftwareName: 'a',
     clientSoftwareVersion: '1',
   });
-  expect(response.supportedFeatures).toContainEqual({ name: 'flotilla.version', minVersion: 1, maxVersion: 8 });
+  expect(response.supportedFeatures).toContainEqual({ name: 'flotilla.version', minVersion: 8, maxVersion: 9 });
   return response.finalizedFeatures.find(({ name }) => name === 'flotilla.version').maxVersionLevel;
 }
 
 it('a new cluster starts at the newest level', async () => {
-  expect(await levelAt(await start(), 1)).toBe(8);
+  expect(await levelAt(await start(), 1)).toBe(9);
 });
 
 it('a cluster of the last release keeps its level and format through restarts, until it is upgraded', async () => {
-  const cluster = await start({ 'feature.level.initial': 7 });
+  const cluster = await start({ 'feature.level.initial': 8 });
   const formats = () => [1, 2, 3].map((node) => cluster.simulation.node(node).store.identity.formatVersion);
   for (const node of [1, 2, 3]) cluster.powerLoss(node);
   await cluster.simulation.startAll();
-  expect([await levelAt(cluster, 1), formats()]).toEqual([7, [7, 7, 7]]);
-  await cluster.until(cluster.admin.raiseFeatureLevel(8));
-  await cluster.pass(1000);
   expect([await levelAt(cluster, 1), formats()]).toEqual([8, [8, 8, 8]]);
+  await cluster.until(cluster.admin.raiseFeatureLevel(9));
+  await cluster.pass(1000);
+  expect([await levelAt(cluster, 1), formats()]).toEqual([9, [9, 9, 9]]);
 });
 
 it('an upgrade needs every node and survives a power loss', async () => {
-  const cluster = await start({ 'feature.level.initial': 1 });
+  const cluster = await start({ 'feature.level.initial': 8 });
   await cluster.stop(3);
   await cluster.pass(3000);
-  await expect(cluster.until(cluster.admin.raiseFeatureLevel(2))).rejects.toThrow('node 3 is not connected');
+  await expect(cluster.until(cluster.admin.raiseFeatureLevel(9))).rejects.toThrow('node 3 is not connected');
   await cluster.start(3);
-  await cluster.until(cluster.admin.raiseFeatureLevel(2, true));
-  expect(await levelAt(cluster, 1)).toBe(1);
-  await cluster.until(cluster.admin.raiseFeatureLevel(2));
+  await cluster.until(cluster.admin.raiseFeatureLevel(9, true));
+  expect(await levelAt(cluster, 1)).toBe(8);
+  await cluster.until(cluster.admin.raiseFeatureLevel(9));
   for (const node of [1, 2, 3]) cluster.powerLoss(node);
   await cluster.simulation.startAll();
   for (const node of [1, 2, 3]) {
-    expect(await levelAt(cluster, node)).toBe(2);
-    expect(cluster.simulation.node(node).store.identity.formatVersion).toBe(2);
+    expect(await levelAt(cluster, node)).toBe(9);
+    expect(cluster.simulation.node(node).store.identity.formatVersion).toBe(9);
   }
 });
 
 it('UpdateFeatures changes nothing if any update is invalid', async () => {
-  const cluster = await start({ 'feature.level.initial': 1 });
-  const valid = { feature: 'flotilla.version', maxVersionLevel: 2 };
+  const cluster = await start({ 'feature.level.initial': 8 });
+  const valid = { feature: 'flotilla.version', maxVersionLevel: 9 };
   for (const [featureUpdates, expected] of [
     [[valid, valid], 'INVALID_REQUEST'],
     [[{ ...valid, upgradeType: 9 }], 'INVALID_REQUEST'],
@@ -67,10 +67,10 @@ it('UpdateFeatures changes nothing if any update is invalid', async () => {
     const response = await ask(cluster, 2, API_TABLE.updateFeatures, { featureUpdates });
     expect(errorName(response.errorCode)).toBe(expected);
   }
-  expect(await levelAt(cluster, 2)).toBe(1);
+  expect(await levelAt(cluster, 2)).toBe(8);
 });
 
-it('the upgrade profile starts at level 1 and ends at the newest', async () => {
+it('the upgrade profile starts at the floor and ends at the newest', async () => {
   const levels = [];
   let cluster;
   const onStage = (stage) => {
@@ -84,5 +84,5 @@ it('the upgrade profile starts at level 1 and ends at the newest', async () => {
     upgradeAt: 2000,
   };
   await passingCampaign({ seed: 1, profile: 'upgrade', nodes: 3, shape, onStage });
-  expect([...levels, cluster.image().featureLevel]).toEqual([1, 8]);
+  expect([...levels, cluster.image().featureLevel]).toEqual([8, 9]);
 });

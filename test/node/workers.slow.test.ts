@@ -1,21 +1,8 @@
 /** Clusters whose machines have several workers. Of N machines, machine m has the nodes m, m + N, … */
 import { expect, it } from 'vitest';
-import { SimCluster } from '../../chaos/cluster/index.ts';
-import { startUpgrader } from '../../chaos/workload/index.ts';
 import { ReassignmentAdmin } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { tell } from '../rigs/story.ts';
-
-it('registers a worker only once the cluster is at feature level 3', async () => {
-  const cluster = new SimCluster({ seed: 1, nodes: 2, workers: 2, settings: ['feature.level.initial=2'] });
-  cluster.startDead();
-  await cluster.until(() => cluster.isReady(1), 10_000, 'the first worker');
-  await cluster.run(1000);
-  expect([...cluster.image().brokers.keys()]).toEqual([1]);
-  startUpgrader(cluster, 0);
-  await cluster.untilReady();
-  expect(cluster.image().brokers.get(2).machine).toBe(1);
-});
 
 it('names the machines in DescribeCluster only to a client that asks for them', async () => {
   await tell({ nodes: 2, workers: 2 }, async ({ cluster }) => {

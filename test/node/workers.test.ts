@@ -51,15 +51,6 @@ describe('start', () => {
     expect([isReady(), report.mock.calls]).toEqual([true, [[{ kind: 'ready' }]]]);
   });
 
-  it('is ready without the workers that wait for the feature level', () => {
-    const { workers, spawned, ready, isReady } = start([1, 2]);
-    ready(0);
-    workers[0].say('deferred');
-    expect([spawned, isReady()]).toEqual([[0], true]);
-    workers[0].say('admitted');
-    expect(spawned).toEqual([0, 1, 2]);
-  });
-
   it('stops all workers and ends with the code of the one that refuses', async () => {
     const { workers, supervisor } = start();
     workers[1].say('refused', { exitCode: 65, message: 'damaged', next: 'restore' });
@@ -178,10 +169,9 @@ it('labels the metrics of each worker, and does not wait for a stalled one for e
 });
 
 describe('changing the count', () => {
-  const image = (brokers, more = {}) => ({ ...emptyImage(), featureLevel: 3, brokers: new Map(brokers), ...more });
+  const image = (brokers, more = {}) => ({ ...emptyImage(), brokers: new Map(brokers), ...more });
 
-  it("admits workers from level 3, but neither with another machine's id nor beyond the peer limit", () => {
-    expect(admission(image([], { featureLevel: 2 }), 1, [1]).kind).toBe('deferred');
+  it("admits workers, but neither with another machine's id nor beyond the peer limit", () => {
     expect(admission(image([[1001, { machine: 1 }]]), 1, [1]).kind).toBe('admitted');
     expect(admission(image([[2001, {}]]), 1, [1, 2]).message).toContain('worker 2 would have node id 2001');
     const full = image(Array.from({ length: 256 }, (_, node) => [node, {}]));

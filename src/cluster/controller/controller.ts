@@ -9,14 +9,15 @@
  * Invariants: a command is decided against everything proposed before it, or two decisions in flight would be made from
  * the same old facts; an answer waits for the commit of what it says and of what it was based on; the speculation is
  * thrown away with the leadership; nothing is decided before the leader's no-op is applied (thesis 6.4), because only
- * then is everything that earlier leaders committed known.
+ * then is everything that earlier leaders committed known. Below the floor it stays waiting.
  */
 import { assert, millis } from '../../../raft/index.ts';
 import type { Incarnation, Millis, NodeId, Offset, Random, Term } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
-import { applyRecords, isAllowedAtLevel, countReassignments, runningRescue } from '../metadata/index.ts';
+import { applyRecords, isAllowedAtLevel, isBelowFloor, countReassignments, runningRescue } from '../metadata/index.ts';
 import type { MetadataImage, Rescue } from '../metadata/index.ts';
 import { longNow } from '../../platform/ports/index.ts';
+import { FLOOR_LEVEL } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
 import { Autopilot, presenceTimes } from './autopilot/autopilot.ts';
@@ -209,6 +210,7 @@ export class Controller {
 
   /** Carries out a command, or says that this node cannot. Never rejects. */
   async submit<C extends Command>(command: C): Promise<Outcome<C>> {
+    if (isBelowFloor(this.#applied)) return this.#notController();
     if (this.#active === null && this.#leadership !== null) await this.#untilActive();
     const transfers = this.#transfersFor(command);
     const prepared = transfers === null ? undefined : await transfers;
@@ -288,6 +290,8 @@ export class Controller {
     if (leadership === null || this.#active !== null) return;
     const { term, termStart, cause } = leadership;
     if (this.#applied.end <= termStart || this.#applied.term !== term) return;
+    const level = this.#applied.clusterId === null ? this.#ports.versions.foundingLevel() : this.#applied.featureLevel;
+    if (level < FLOOR_LEVEL) return;
     const { clock, self, contactOf, sink } = this.#ports;
     const now = clock.now();
     this.#active = this.#newActive(term, now);

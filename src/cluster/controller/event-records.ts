@@ -4,7 +4,6 @@ import { runningRescue } from '../metadata/index.ts';
 import type { ClusterEvent, MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { reasonOf } from './elections/change-cause.ts';
 import type { Command } from './commands/command.ts';
-import { withUpgradeTime } from './membership/migrations.ts';
 
 type Change = Pick<ClusterEvent, 'kind' | 'node' | 'cause'> & Partial<Pick<ClusterEvent, 'peers'>>;
 
@@ -18,7 +17,6 @@ export function withEvents(
   wallNow: number,
 ): readonly MetadataRecord[] {
   const time = Math.max(0, Math.floor(wallNow));
-  if (command.kind === 'raise-feature-level') return withUpgradeTime(image, records, time);
   const changes: Change[] = [];
   if (command.kind === 'record-election') {
     const previous = image.events.findLast(({ kind }) => kind === 'controller-elected');

@@ -4,6 +4,7 @@ export { matchedTermOf } from './wire-parts.ts';
 export type { Broker, LossyReplica, MatchedTerm, MetadataImage, Partition, Replication, Topic } from './image.ts';
 export type { ConfigScope, Leadership, MetadataRecord, PartitionChanged } from './record.ts';
 export { decodeRecord, encodeRecord } from './record-codec.ts';
+export { hasReachedFloor, isBelowFloor } from './floor.ts';
 export { isAllowedAtLevel } from './record-level.ts';
 export { applyRecords, withPosition } from './apply.ts';
 export type { ClusterEvent } from './cluster-events.ts';

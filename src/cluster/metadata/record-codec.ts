@@ -5,7 +5,7 @@
  * is refused, because skipping it would give another image than the nodes that know it (invariant R6).
  */
 import { AssertionError, incarnation, nodeId, term, unreachable } from '../../../raft/index.ts';
-import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
+import { describeLevels, READABLE_LEVELS, supportsLevel } from '../../platform/feature-level/index.ts';
 import { readMirrorRecord, writeMirrorRecord } from './mirrors.ts';
 import { readGaps, writeGaps } from './gaps.ts';
 import { readOverridden, writeOverridden } from './overrides.ts';
@@ -59,8 +59,8 @@ export function decodeRecord(bytes: Uint8Array): DecodedRecord {
     const record = readRecord(message) ?? readAutopilotRecord(message);
     if (record === null)
       return { kind: 'invalid', reason: 'unknown kind of metadata record (written by a newer version?)' };
-    if (record.kind === 'feature-level-set' && !supportsLevel(THIS_SOFTWARE, record.level)) {
-      const supported = describeLevels(THIS_SOFTWARE);
+    if (record.kind === 'feature-level-set' && !supportsLevel(READABLE_LEVELS, record.level)) {
+      const supported = describeLevels(READABLE_LEVELS);
       return {
         kind: 'invalid',
         reason: `feature level ${record.level} needs a newer Flotilla; this one supports ${supported}`,

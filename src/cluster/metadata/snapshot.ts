@@ -10,7 +10,7 @@ import { AssertionError, nodeId, offset, present, term } from '../../../raft/ind
 import type { NodeId, Term } from '../../../raft/index.ts';
 import { finish, mapRows } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
-import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
+import { describeLevels, READABLE_LEVELS, supportsLevel } from '../../platform/feature-level/index.ts';
 import type { Leadership } from './record.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { readLostDirectories } from './lost-directories.ts';
@@ -128,10 +128,10 @@ function* writeTopic(topic: Topic) {
 export function decodeImage(bytes: Uint8Array): DecodedImage {
   try {
     const message = wire.Image.decode(bytes);
-    if (!supportsLevel(THIS_SOFTWARE, message.format))
+    if (!supportsLevel(READABLE_LEVELS, message.format))
       return {
         kind: 'invalid',
-        reason: `metadata snapshot has format ${message.format}, this version supports feature ${describeLevels(THIS_SOFTWARE)}`,
+        reason: `metadata snapshot has format ${message.format}, this version supports feature ${describeLevels(READABLE_LEVELS)}`,
       };
     return { kind: 'image', image: readImage(message) };
   } catch (error) {

@@ -48,6 +48,11 @@ export class RescueWatch {
     return this.#note !== null || runningRescue(this.#node.image()) !== null;
   }
 
+  /** The nodes that the rescue of this directory has declared lost. The raise to the floor does not wait for them. */
+  get lostNodes(): readonly NodeId[] {
+    return this.#note?.plan?.lostNodes ?? [];
+  }
+
   /** What the controller records first. */
   planned(): Rescue | null {
     const plan = this.#note?.plan;

@@ -27,10 +27,9 @@ export type ToWorker =
   | { readonly kind: 'gathered'; readonly samples: readonly MetricSample[] }
   | { readonly kind: 'machine'; readonly isReady: boolean };
 
-/** Whether the new workers may join. They are `deferred` until the cluster's feature level allows it. */
+/** Whether the new workers may join. */
 export type Admission =
   | { readonly kind: 'admitted' }
-  | { readonly kind: 'deferred' }
   | { readonly kind: 'not-admitted'; readonly message: string; readonly next: string };
 
 export type FromWorker =

@@ -79,7 +79,6 @@ export class Supervisor<Socket extends Closable> {
   readonly #metrics: MetricsGatherer;
   #end: (failure: Refusal | null) => void = () => undefined;
   #unstarted: readonly number[];
-  #isDeferred = false;
   #firstReport: NodeReport | null = null;
   #wasReady = false;
   #stopSignal: StopSignal | null = null;
@@ -166,7 +165,6 @@ export class Supervisor<Socket extends Closable> {
         if (worker.index === 0) this.#firstReport = message;
         return this.#onState(worker);
       case 'admitted':
-      case 'deferred':
       case 'not-admitted':
         return isServing ? this.#onAdmission(message) : undefined;
       case 'confirmed':
@@ -192,18 +190,13 @@ export class Supervisor<Socket extends Closable> {
 
   #onAdmission(admission: Admission): void {
     if (admission.kind === 'not-admitted') return this.#fail(CONFIG, admission.message, admission.next);
-    this.#isDeferred = admission.kind === 'deferred';
-    if (!this.#isDeferred) {
-      for (const worker of this.#workers) if (this.#unstarted.includes(worker.index)) this.#spawn(worker);
-      this.#unstarted = [];
-    }
+    for (const worker of this.#workers) if (this.#unstarted.includes(worker.index)) this.#spawn(worker);
+    this.#unstarted = [];
     this.#updateReadiness();
   }
 
-  /** Deferred workers do not count: a rolling upgrade waits for readiness before the feature level can be raised. */
   #updateReadiness(): void {
-    const isExcused = (index: number): boolean => this.#isDeferred && this.#unstarted.includes(index);
-    const isReady = this.#stopSignal === null && this.#workers.every((each) => each.isReady || isExcused(each.index));
+    const isReady = this.#stopSignal === null && this.#workers.every((each) => each.isReady);
     // Worker 0 adds its own state, with the reason.
     const areAvailable = this.#workers.every(({ index, isAvailable }) => index === 0 || isAvailable);
     this.#send(0, { kind: 'machine', isReady: isReady && areAvailable });

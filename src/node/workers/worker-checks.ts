@@ -4,7 +4,6 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { replayMetadata } from '../../cluster/metadata-log/index.ts';
 import { CLUSTER_NODES_MAX, workerDirectory, workerNodeId } from '../../config/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { METADATA_LOG } from '../node-groups.ts';
@@ -14,7 +13,6 @@ import type { Admission } from './messages.ts';
 
 /** The controller refuses these registrations too, but only after the worker has created its directory. */
 export function admission(image: MetadataImage, machine: NodeId, newWorkers: readonly number[]): Admission {
-  if (image.featureLevel < FeatureLevel.V3) return { kind: 'deferred' };
   const ids = newWorkers.map((worker) => workerNodeId(machine, worker));
   const taken = ids.find((id) => image.brokers.has(id) && machineOf(image, id) !== machine);
   if (taken !== undefined)

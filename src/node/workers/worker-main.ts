@@ -1,7 +1,6 @@
 /** A worker's side of the channel to its supervisor: its settings, the connections of shared ports, metrics and readiness. */
 import type { Socket } from 'node:net';
 import { nodeId } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { listenTcp } from '../../platform/runtime/index.ts';
@@ -11,7 +10,6 @@ import type { FromWorker, ToWorker, WorkerStart } from './messages.ts';
 import { admission } from './worker-checks.ts';
 
 const UNAVAILABLE = 69;
-const LEVEL_REMINDER_MS = 600_000;
 
 function send(message: FromWorker): void {
   // A send fails only if the supervisor is gone, which ends this process.
@@ -53,15 +51,9 @@ export class WorkerLink {
   }
 
   /** Tells the supervisor whether it may start the new workers. Call it once the node is ready. */
-  async admitWorkers(node: ClusterNode): Promise<void> {
+  admitWorkers(node: ClusterNode): void {
     const { machine, newWorkers } = this.start;
-    while (newWorkers.length > 0) {
-      const verdict = admission(node.image(), nodeId(machine), newWorkers);
-      send(verdict);
-      if (verdict.kind !== 'deferred') return;
-      this.log?.log('warn', 'further workers wait for feature level 3: run `flotilla cluster upgrade`');
-      await node.untilApplied((image) => image.featureLevel >= FeatureLevel.V3, LEVEL_REMINDER_MS);
-    }
+    if (newWorkers.length > 0) send(admission(node.image(), nodeId(machine), newWorkers));
   }
 
   /** Of all workers. */

@@ -71,6 +71,8 @@ export const FeatureLevel = {
 
 /** The lowest level at which clients are served: that of the last release. */
 export const FLOOR_LEVEL: number = FeatureLevel.V8;
+/** The release that introduced {@link FLOOR_LEVEL}. */
+export const FLOOR_RELEASE = '0.8.0';
 
 /** Name of the level in Kafka's ApiVersions and UpdateFeatures. */
 export const FEATURE_NAME = 'flotilla.version';
@@ -85,7 +87,10 @@ export interface Software extends LevelRange {
   readonly version: string;
 }
 
-export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V9 };
+export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FLOOR_LEVEL, maxLevel: FeatureLevel.V9 };
+
+/** The levels whose stored data this release opens. */
+export const READABLE_LEVELS: LevelRange = { minLevel: FeatureLevel.Base, maxLevel: THIS_SOFTWARE.maxLevel };
 
 /** Assumed for a node that advertises nothing. */
 export const FIRST_RELEASE: Software = { version: '0.1.0', minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.Base };

@@ -51,6 +51,8 @@ function readiness(view: AdminView, excluded: readonly string[], included: reado
     return { ...health('exclude: the only value is majority', ''), status: 400 };
   if (included.some((check) => check !== 'caught-up'))
     return { ...health('include: the only value is caught-up', ''), status: 400 };
+  const obstacle = view.obstacle?.() ?? null;
+  if (obstacle !== null) return health(`not ready: ${obstacle}`, '');
   const problem = view.ready() ? view.impairment(excluded.length === 0) : 'not ready';
   return health(problem ?? (included.length > 0 ? view.catchingUp() : null), 'ready');
 }

@@ -322,6 +322,8 @@ export interface AdminView {
   readonly budget: WorkBudget;
   /** The node is neither starting nor shutting down. */
   ready(): boolean;
+  /** What keeps it from becoming ready, if the operator may have to act. */
+  obstacle?(): string | null;
   /** Why a load balancer should prefer other nodes; null if it need not. */
   impairment(checksMajority: boolean): string | null;
   /** What a ready node has yet to catch up on since its start, or null. */

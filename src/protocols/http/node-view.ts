@@ -92,6 +92,10 @@ export class NodeView implements AdminView {
     return this.#node.serving.admission.readiness !== 'not-ready' && this.#isMachineReady();
   }
 
+  obstacle(): string | null {
+    return this.#node.floor.obstacle;
+  }
+
   impairment(checksMajority: boolean): string | null {
     const { readiness, description } = this.#node.serving.admission;
     const fails = readiness === 'impaired' || (checksMajority && readiness === 'without-majority');

@@ -10,6 +10,7 @@ export interface ObservedNode extends NodeServices {
   readonly protocols: Readonly<Record<string, ProtocolServer>>;
   readonly controller: Pick<Controller, 'waitingMoves' | 'autopilot'>;
   readonly rescue: { waitsFor(image: MetadataImage): readonly string[] };
+  readonly floor: { readonly obstacle: string | null };
   readonly load: LoadMonitor;
   readonly repairs: LogRepairs;
   readonly scrub: Pick<Scrubber, 'status'>;

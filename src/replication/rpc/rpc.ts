@@ -160,6 +160,8 @@ export class Rpc {
   #dispatch(from: Sender, { id, method, body }: RequestItem, respond: (response: CallItem) => void): void {
     const served = this.#served.get(method)?.find(({ selector }) => selector.equals(body.subarray(0, selector.length)));
     if (served === undefined) return respond({ kind: 'failure', id, reason: `unknown method ${method}` });
+    const refusal = this.#options.refusalOf?.(method) ?? null;
+    if (refusal !== null) return respond({ kind: 'failure', id, reason: refusal });
     void served.handle(body.subarray(served.selector.length), from).then(
       (response) => respond({ kind: 'answer', id, body: response }),
       (error: unknown) => {

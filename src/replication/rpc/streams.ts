@@ -38,6 +38,8 @@ export interface RpcOptions {
   readonly allowanceMs?: number;
   /** See `SessionContext`. Default: no limit. */
   readonly largeItemBytes?: number | undefined;
+  /** Why this node does not serve the method at present; null if it does. */
+  readonly refusalOf?: (method: string) => string | null;
 }
 
 /** A request has the type that its method declares. */
@@ -276,6 +278,8 @@ export class Streams {
       onThrow: (error) => this.#onThrow(session, id, error),
     };
     streams.set(id, null);
+    const refusal = handler === undefined ? null : (this.#options.refusalOf?.(method) ?? null);
+    if (refusal !== null) return stream.end(rpcError('unavailable', refusal));
     const served =
       handler?.serve(body, stream, target) ??
       rpcError('unsupported', `node ${this.#context.self} does not support ${method}`);

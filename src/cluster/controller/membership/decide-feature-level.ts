@@ -5,7 +5,6 @@
  */
 import { describeLevels, supportsLevel } from '../../../platform/feature-level/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
-import { migratedQueueConfigs } from './migrations.ts';
 import type { Decision, DecisionContext, MemberVersion } from '../commands/decision.ts';
 import type { AdminEntry } from '../commands/entry.ts';
 import { done, refusal } from '../commands/refusal.ts';
@@ -35,7 +34,7 @@ export function decideRaiseFeatureLevel(
   const blockers = context.versions.members(image).flatMap((member) => blocker(member, level) ?? []);
   if (blockers.length > 0) return refuse(blockers.join('; '));
   if (validateOnly) return { records: [], answer: done(null) };
-  return { records: [{ kind: 'feature-level-set', level }, ...migratedQueueConfigs(image)], answer: done(null) };
+  return { records: [{ kind: 'feature-level-set', level }], answer: done(null) };
 }
 
 function blocker({ node, software }: MemberVersion, level: number): string | null {

@@ -19,4 +19,4 @@ export { exchangeKey, findExchange, policiesIn, sizeOf } from './table.ts';
 export { intervalMs, isStream, isStreamTopic, STREAM_ARGUMENTS } from './streams.ts';
 export type { PolicyScope, RoutingTable } from './table.ts';
 export * from './types.ts';
-export { invalidChange, isLevel3Kind, LENIENT_QUEUE_KEYS, ROUTING_LIMITS } from './validation.ts';
+export { invalidChange, LENIENT_QUEUE_KEYS, ROUTING_LIMITS } from './validation.ts';

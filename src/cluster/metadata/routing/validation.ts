@@ -214,9 +214,6 @@ function invalidParameter({ component, owner, name, value }: Parameter): string 
   return Number.isSafeInteger(value) ? invalidName('the owner of a limit', owner) : `${name} must be an integer`;
 }
 
-/** Feature level 2 has no such record. */
-export const isLevel3Kind = (change: RoutingChange): boolean => 'parameter' in change || 'operator' in change;
-
 /** Why no table would accept the change; null if one might. */
 export function invalidChange(change: RoutingChange): string | null {
   if (change.kind === 'create-vhost') return invalidName('a virtual host name', change.vhost);

@@ -26,7 +26,6 @@ export {
   contractBytes,
   emptySchemas,
   GLOBAL,
-  isLevel4Change,
   NAME_SETTINGS,
   REGISTRY_BYTES_MAX,
   REGISTRY_MODES,

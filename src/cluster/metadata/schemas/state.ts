@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import { assert, present } from '../../../../raft/index.ts';
 import { PersistentMap } from '../persistent-map.ts';
-import { contextOf, schemaKey } from './contexts.ts';
+import { schemaKey } from './contexts.ts';
 
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export const COMPATIBILITY_LEVELS = [
@@ -196,13 +196,6 @@ function withSettings(state: SchemaState, subject: string, given: SubjectSetting
 
 export function contractBytes(settings: { readonly [Key in keyof ContractSettings]?: string | null }): number {
   return TEXT_SETTINGS.reduce((sum, key) => sum + Buffer.byteLength(settings[key] ?? ''), 0);
-}
-
-/** Older nodes would drop a context or a rule set. */
-export function isLevel4Change(change: SchemaChange): boolean {
-  if (change.kind === 'add-schema') return (change.schema.context ?? change.schema.ruleSet) !== undefined;
-  if (change.kind === 'set-settings' && contractBytes(change.settings) > 0) return true;
-  return 'subject' in change ? contextOf(change.subject) !== '' : 'context' in change;
 }
 
 /** The changes that make `state` from an empty registry. */
