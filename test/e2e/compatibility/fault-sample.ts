@@ -1,7 +1,7 @@
 /**
  * State that a healthy cluster or group does not leave: demotions, unchecked logs, a mirror's first copy, gaps, a repair by
- * Autopilot, a directory that another cluster has claimed, a node with other settings, the report of a shortened log, and an embedded
- * log that was upgraded, backed up and restored.
+ * Autopilot, a directory that another cluster has claimed, a node with other settings, the report of a shortened log, an unfinished
+ * rescue, a directory that was replaced, and an embedded log that was upgraded, backed up and restored.
  * Committed fixtures hold it, so its values must not change.
  */
 import assert from 'node:assert/strict';
@@ -142,6 +142,26 @@ const LEVEL_7_RECORDS = [
 ];
 const LEVEL_7_IMAGE = applyRecords(LEVEL_6_IMAGE, LEVEL_7_RECORDS, LEVEL_6_IMAGE.end, 1);
 
+const damaged = [{ firstOffset: 1, endOffset: 3 }];
+const rescued = { topic: 'damaged', topicId, partition: 0, best: 1, logEnd: 8, mayLoseTail: true, damaged, term: 2 };
+const LEVEL_8_RECORDS = [
+  { kind: 'feature-level-set', level: 8, upgradedAt: 6000 },
+  {
+    kind: 'rescue-set',
+    rescue: {
+      number: 1,
+      known: [1, 2, 3],
+      lost: [2, 3],
+      directories: [{ node: 1, directory: 'd' }],
+      awaited: [1],
+      vacant: [2],
+      retiring: [3],
+      partitions: [{ ...rescued, needsElection: true, needsRepair: true }],
+    },
+  },
+];
+const LEVEL_8_IMAGE = applyRecords(LEVEL_7_IMAGE, LEVEL_8_RECORDS, LEVEL_7_IMAGE.end, 1);
+
 const machine = {
   minVersion: 1,
   version: 2,
@@ -154,8 +174,8 @@ async function memberIn(root: string, name: string) {
   return { id: 1, directory: join(root, name), voters: [`1@127.0.0.1:${await freeBasePort(1)}`] };
 }
 
-const openClaimedStore = (root: string) =>
-  openStoreIn(realPorts(), { directory: join(root, 'claimed'), id: 1 }, DEFAULT_SIZES, assert.fail);
+const openStore = (root: string, name: string) =>
+  openStoreIn(realPorts(), { directory: join(root, name), id: 1 }, DEFAULT_SIZES, assert.fail);
 
 export async function writeFaultSample(root: string): Promise<void> {
   for (const [at, record] of RECORDS.entries()) writeFileSync(join(root, `record-${at}`), encodeRecord(record));
@@ -169,10 +189,17 @@ export async function writeFaultSample(root: string): Promise<void> {
   for (const [at, record] of LEVEL_7_RECORDS.entries())
     writeFileSync(join(root, `level-7-record-${at}`), encodeRecord(record));
   writeFileSync(join(root, 'level-7-image'), encodeImage(LEVEL_7_IMAGE));
-  const claimed = await openClaimedStore(root);
+  const claimed = await openStore(root, 'claimed');
   await claimed.setFeatureLevel(6);
   await claimed.setClaimedBy('earlier');
   await claimed.close();
+  for (const [at, record] of LEVEL_8_RECORDS.entries())
+    writeFileSync(join(root, `level-8-record-${at}`), encodeRecord(record));
+  writeFileSync(join(root, 'level-8-image'), encodeImage(LEVEL_8_IMAGE));
+  const replaced = await openStore(root, 'replaced');
+  await replaced.setFeatureLevel(8);
+  await replaced.setReplaced(true);
+  await replaced.close();
   const log = await openLog({ ...(await memberIn(root, 'upgraded')), machine });
   await log.submit('a');
   await log.upgrade();
@@ -204,7 +231,7 @@ async function verifyLevel6State(root: string): Promise<void> {
     [image.autopilot, placement, partitions[0].lossy, partitions[0].reassignment],
     [autopilot.state, placed.placement, changed.lossy, changed.reassignment],
   );
-  const claimed = await openClaimedStore(root);
+  const claimed = await openStore(root, 'claimed');
   await claimed.close();
   assert.equal(claimed.identity.claimedBy, 'earlier');
 }
@@ -218,6 +245,20 @@ function verifyLevel7Metadata(root: string): void {
   assert.deepEqual(image.mirrors.get('m').settings.knownBrokers, ['later:9092']);
 }
 
+async function verifyLevel8State(root: string): Promise<void> {
+  for (const [at, record] of LEVEL_8_RECORDS.entries())
+    assert.deepEqual(decodeRecord(readFileSync(join(root, `level-8-record-${at}`))).record, record);
+  const { image } = decodeImage(readFileSync(join(root, 'level-8-image')));
+  assert.deepEqual(image.rescue, LEVEL_8_RECORDS[1].rescue);
+  assert.deepEqual(
+    image.lostDirectories.map(({ directory }) => directory),
+    ['e', 'f'],
+  );
+  const replaced = await openStore(root, 'replaced');
+  await replaced.close();
+  assert.equal(replaced.identity.isReplaced, true);
+}
+
 export async function verifyFaultSample(root: string): Promise<void> {
   for (const [at, record] of RECORDS.entries())
     assert.deepEqual(decodeRecord(readFileSync(join(root, `record-${at}`))).record, record);
@@ -226,6 +267,7 @@ export async function verifyFaultSample(root: string): Promise<void> {
   if (existsSync(join(root, 'level-5-image'))) verifyLevel5Metadata(root);
   if (existsSync(join(root, 'level-6-image'))) await verifyLevel6State(root);
   if (existsSync(join(root, 'level-7-image'))) verifyLevel7Metadata(root);
+  if (existsSync(join(root, 'level-8-image'))) await verifyLevel8State(root);
   for (const name of ['upgraded', 'restored', 'new']) {
     const member = await memberIn(root, name);
     if (name === 'new') await restoreLog({ ...member, from: join(root, 'backup') });

@@ -10,6 +10,7 @@ import { verifyLevel4Sample } from './level-4-sample.ts';
 import { verifyLevel5Sample } from './level-5-sample.ts';
 import { verifyLevel6Sample } from './level-6-sample.ts';
 import { verifyLevel7Sample } from './level-7-sample.ts';
+import { verifyLevel8Sample } from './level-8-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -39,5 +40,6 @@ it.each(readdirSync(folder).filter((name) => name.endsWith('.tar.gz')))(
       if (featureLevel >= 5) await verifyLevel5Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 6) await verifyLevel6Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 7) await verifyLevel7Sample(cluster, CURRENT_BUILD);
+      if (featureLevel >= 8) await verifyLevel8Sample(cluster, CURRENT_BUILD);
     }),
 );

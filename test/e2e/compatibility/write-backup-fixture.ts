@@ -9,6 +9,7 @@ import { writeLevel4Sample } from './level-4-sample.ts';
 import { whileHolding, writeLevel5Sample } from './level-5-sample.ts';
 import { writeLevel6Sample, writeUncachedBacklog } from './level-6-sample.ts';
 import { writeLevel7Sample } from './level-7-sample.ts';
+import { writeLevel8Sample } from './level-8-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
 import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
@@ -29,7 +30,7 @@ await withMixedCluster(async (cluster) => {
   await writeLevel3Sample(cluster, build);
   await writeLevel4Sample(cluster, build);
   await Promise.all([writeLevel5Sample(cluster, build), writeLevel6Sample(cluster, build)]);
-  await writeLevel7Sample(cluster, build);
+  await Promise.all([writeLevel7Sample(cluster, build), writeLevel8Sample(cluster, build)]);
   await whileHolding(cluster, async () => {
     await cluster.succeeding(build)(`backup create --to ${join(cluster.nodes.dataDir, 'repository')}`);
   });

@@ -1,5 +1,5 @@
 /**
- * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 7
+ * `npm run task -- upgrade:fixtures [commit or built directory]`: archives the data directories that a build of level 8
  * or later writes.
  */
 import assert from 'node:assert/strict';
@@ -12,6 +12,7 @@ import { writeLevel4Sample } from './level-4-sample.ts';
 import { whileHolding, writeLevel5Sample } from './level-5-sample.ts';
 import { writeLevel6Sample, writeUncachedBacklog } from './level-6-sample.ts';
 import { writeLevel7Sample } from './level-7-sample.ts';
+import { writeLevel8Sample } from './level-8-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
@@ -38,7 +39,7 @@ for (const [ending, signal] of [
     await writeLevel3Sample(cluster, build);
     await writeLevel4Sample(cluster, build);
     await Promise.all([writeLevel5Sample(cluster, build), writeLevel6Sample(cluster, build)]);
-    await writeLevel7Sample(cluster, build);
+    await Promise.all([writeLevel7Sample(cluster, build), writeLevel8Sample(cluster, build)]);
     await whileHolding(cluster, async () => {
       if (ending === 'killed') await sealQueue(cluster, build);
       for (const code of await cluster.nodes.stopNodes(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
