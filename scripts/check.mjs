@@ -68,6 +68,8 @@ const slowStage = [
     tests('drills', 'test/tools/'),
     tests('drills', 'test/e2e/'),
     online(tests('drills', 'test/package/')),
+    online(npm('rolling upgrade', 'task', '--', 'upgrade')),
+    online(npm('rolling upgrade of an embedded log', 'task', '--', 'log:upgrade')),
     // After the real processes, whose timeouts suffer when two simulations share the cores with them.
     tool('chaos:check', 'npm run chaos:check', 'dist/lib/chaos/main.js', 'check', '--from', '1', '--jobs', '1'),
     online(npm('compare', 'task', '--', 'compare', '--seed', '5', '--programs', '15')),

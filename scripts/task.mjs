@@ -120,6 +120,8 @@ const GROUPS = {
   'Make a release (see docs/internals/feature-levels.md; a released build needs git and an npm registry)': {
     'upgrade': task('bin', 'test/e2e/compatibility/rolling-upgrade.ts',
       'upgrade and downgrade a released cluster under load'),
+    'upgrade:releases': task('bin', 'test/e2e/compatibility/full-stop-upgrade.ts',
+      'start this build on the directories of a stopped cluster of each release'),
     'log:upgrade': task('none', 'test/e2e/compatibility/log-upgrade.ts',
       'upgrade and downgrade a released embedded log under load'),
     'upgrade:api': task('all', 'test/e2e/compatibility/write-public-api.ts',
@@ -130,6 +132,8 @@ const GROUPS = {
       "archive a release's backup"),
     'fault:fixture': task('none', 'test/e2e/compatibility/write-fault-fixture.ts',
       'archive the state that faults leave'),
+    'rescue:fixtures': task('none', 'test/e2e/compatibility/write-rescue-fixtures.ts',
+      "archive a release's directories after a rescue"),
     'log:fixture': task('none', 'test/e2e/compatibility/write-log-fixture.ts',
       'archive the directories of embedded logs'),
   },

@@ -4,14 +4,14 @@
  * Needs a build; `npm run test:all` makes one before.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runExample } from '../bench/log-example.ts';
 import { freePorts, nodeRandom } from '../../src/platform/runtime/index.ts';
 import { freeBasePort } from '../e2e/free-ports.ts';
+import { followInTurn, followTogether, guidesIn, linkClients, readPages, startsCluster } from './manual.ts';
 import { followOperatorPages, OPERATOR_PAGES } from './operator-pages.ts';
-import { followPage } from './page-runner.ts';
 import { compile, emptyProject, npm, pack, root, scratchFolder } from './user-project.ts';
 import type { Packed } from './user-project.ts';
 
@@ -28,9 +28,7 @@ let packed: Packed;
 beforeAll(async () => {
   packed = await pack(root, scratch);
   await npm(folder, 'install', packed.tarball);
-  mkdirSync(join(scratch, 'node_modules'));
-  for (const client of ['amqplib', 'kafkajs', 'rocketmq-client-nodejs'])
-    symlinkSync(join(root, 'node_modules', client), join(scratch, 'node_modules', client));
+  linkClients(scratch);
 }, 240_000);
 
 describe('the tarball', () => {
@@ -82,39 +80,19 @@ describe('installed into an empty folder', () => {
     expect(await npm(folder, 'exec', '--offline', '--', 'flotilla', '--version')).toContain(version);
   });
 
-  const runnablePages = (): readonly string[] =>
-    packed.files
-      .filter(({ path }) => /^(docs|raft)\/.*\.md$/.test(path) && !OPERATOR_PAGES.includes(path))
-      .map(({ path }) => readFileSync(join(root, path), 'utf8'))
-      .filter((page) => page.includes('```console'));
-  const startsCluster = (page: string): boolean => /^```console\n[^`]*flotilla up/m.test(page);
-
   it('the guides that start a cluster run as they are written', async () => {
-    const steps: string[] = [];
-    for (const page of runnablePages().filter(startsCluster)) {
-      steps.push(...(await followPage(page, folder, await freeBasePort(3))));
-      rmSync(join(folder, 'flotilla-data'), { recursive: true, force: true });
-    }
-    expect(steps).toContain('node worker.mjs');
+    expect(await followInTurn(guidesIn(root).filter(startsCluster), folder)).toContain('node worker.mjs');
   });
 
   it('the other guides run as they are written, on one cluster', async () => {
-    const basePort = await freeBasePort(3);
-    const type = (command: string): Promise<unknown> =>
-      followPage(`\`\`\`console\n$ ${command}\n\`\`\``, folder, basePort);
-    await type('flotilla up --detach --temp --protocols all');
-    const pages = runnablePages().filter((page) => !startsCluster(page));
-    const runs = pages.map((page) => followPage(page, folder, basePort));
-    // A page that fails stops the cluster, so only the first failure tells the cause.
-    const all = Promise.all(runs);
-    await Promise.allSettled([all, ...runs]);
-    const steps = await all;
-    await type('flotilla down');
-    expect(steps.flat()).toEqual(expect.arrayContaining(['node emails.mjs', 'node amqp.mjs', 'node grpc.mjs']));
+    const guides = guidesIn(root).filter((page) => !startsCluster(page));
+    expect(await followTogether(guides, folder)).toEqual(
+      expect.arrayContaining(['node emails.mjs', 'node amqp.mjs', 'node grpc.mjs']),
+    );
   });
 
   it('the pages about running a cluster run as they are written', async () => {
-    const pages = OPERATOR_PAGES.map((path) => readFileSync(join(root, path), 'utf8'));
+    const pages = readPages(root, OPERATOR_PAGES);
     expect(await followOperatorPages(pages, folder, await freeBasePort(5))).toEqual([]);
   });
 

@@ -9,14 +9,14 @@ import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { manualCluster } from '../../chaos/live/manual-cluster.ts';
 import { runCommand } from '../e2e/command.ts';
 import { until } from '../e2e/deadline.ts';
-import { CURRENT_BUILD, RELEASES, resolveBuild } from '../e2e/compatibility/builds.ts';
+import { CURRENT_BUILD, lastRelease } from '../e2e/compatibility/builds.ts';
 
 const TIMEOUT_MS = 90_000;
 const SETTINGS = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
 
 let clients;
 beforeAll(() => {
-  const builds = { current: CURRENT_BUILD, released: resolveBuild(process.env.RELEASE ?? RELEASES.at(-1)) };
+  const builds = { current: CURRENT_BUILD, released: lastRelease() };
   clients = Object.entries(builds).map(([name, build]) => [name, createRequire(`${build}/`)('flotilla/client')]);
 }, 900_000);
 

@@ -1,4 +1,4 @@
-/** A rollback, a failed migration and an upgrade under load, in a group whose leader runs a release with `upgrade` but no trials. */
+/** A rollback, a failed migration and an upgrade under load, in a group whose leader runs the last release. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { openLog } from '../../../src/log/index.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run task -- log:upgrade [RELEASE]`: a group of real processes goes from a release to this tree, node by node and under load.
+ * `npm run task -- log:upgrade`: a group of real processes goes from the last release to this tree, node by node and under load.
  * One node goes back and forth, and then the machine's version rises. No command may be lost, applied twice or moved.
  */
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { openLog } from '../../../src/log/index.ts';
 import type { LogError, LogOptions, Machine } from '../../../src/log/index.ts';
 import { freeBasePort } from '../free-ports.ts';
-import { resolveBuild } from './builds.ts';
+import { lastRelease } from './builds.ts';
 import { deployInMixedGroup } from './log-mixed-deployment.ts';
 import { libraryOf } from './log-sample.ts';
 
@@ -100,7 +100,7 @@ async function upgradeGroup(release: string, root: string): Promise<void> {
   await load(IDS);
   await replace(1, 'close', null);
   await replace(2, 'kill', null);
-  assert.match(String(await ask(1, 'upgrade')), /node 3 (runs an older release|supports only up to version 1)/);
+  assert.match(String(await ask(1, 'upgrade')), /node 3 supports only up to version 1/);
   await replace(1, 'close', release);
   await replace(2, 'kill', release);
   for (const id of IDS) await replace(id, id === 1 ? 'kill' : 'close', null);
@@ -116,13 +116,12 @@ async function upgradeGroup(release: string, root: string): Promise<void> {
   console.log(`${acknowledged.length} commands acknowledged; none lost, moved or applied twice`);
 }
 
-const [argument = 'b22b8abf', json = ''] = process.argv.slice(2);
+const [argument, json = ''] = process.argv.slice(2);
 if (argument === '--node') await runNode(...(JSON.parse(json) as Parameters<typeof runNode>));
 else {
   const root = mkdtempSync(join(tmpdir(), 'flotilla-log-upgrade-'));
-  await upgradeGroup(resolveBuild(argument), root);
-  const released = await libraryOf(resolveBuild(argument));
-  // `upgrade` came with the same release.
-  if ('connectLog' in released) await deployInMixedGroup(released.openLog, root);
+  const release = lastRelease();
+  await upgradeGroup(release, root);
+  await deployInMixedGroup((await libraryOf(release)).openLog, root);
   rmSync(root, { recursive: true });
 }

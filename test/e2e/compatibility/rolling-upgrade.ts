@@ -1,20 +1,20 @@
 /**
- * `npm run task -- upgrade [commit or built directory]`: upgrades a cluster from a release (default: the last) under load, downgrades it,
- * upgrades it again and raises the feature level. Every acknowledged record must be read back in order.
+ * `npm run task -- upgrade`: upgrades a cluster from the last release under load, downgrades it, upgrades it again and raises the
+ * feature level. Every acknowledged record must be read back in order. `RELEASE` names a built directory of that release.
  */
 import assert from 'node:assert/strict';
-import { THIS_SOFTWARE } from '../../../src/platform/feature-level/index.ts';
+import { FLOOR_LEVEL, THIS_SOFTWARE } from '../../../src/platform/feature-level/index.ts';
 import { until, within } from '../deadline.ts';
 import { complaints, NumberedProducer } from '../numbered-producer.ts';
 import { readAll } from '../stock-client.ts';
-import { CURRENT_BUILD, RELEASES, resolveBuild } from './builds.ts';
+import { CURRENT_BUILD, lastRelease } from './builds.ts';
 import { NODES, TIMEOUT_MS, withMixedCluster } from './mixed-cluster.ts';
 import type { MixedCluster } from './mixed-cluster.ts';
 import { QueueLoad } from './queue-load.ts';
 import { verifyQueueSample, writeQueueSample } from './queue-sample.ts';
 import { verifySample, writeSample } from './sample-data.ts';
 
-const release = resolveBuild(process.argv[2] ?? RELEASES.at(-1));
+const release = lastRelease();
 const NEWEST = THIS_SOFTWARE.maxLevel;
 const PARTITIONS = 3;
 
@@ -70,23 +70,20 @@ async function expectReleaseRefused(cluster: MixedCluster): Promise<void> {
   console.log(`the old build is refused at level ${NEWEST}`);
 }
 
-let level = 0;
 await withMixedCluster(async (cluster) => {
   for (const id of NODES) cluster.start(id, id === 3 ? release : CURRENT_BUILD);
   await cluster.healthy();
-  level = (await cluster.status()).featureLevel;
-  assert.ok(level < NEWEST);
-  console.log(`a cluster with one old founder starts at level ${level}`);
+  assert.equal((await cluster.status()).featureLevel, FLOOR_LEVEL);
+  console.log(`a cluster with one old founder starts at level ${FLOOR_LEVEL}`);
 });
 
 await withMixedCluster(async (cluster) => {
-  const hasQueues = level >= 2;
-  const oldLevels = level === 1 ? 'level 1' : `levels 1 to ${level}`;
-  cluster.servesAllProtocols = hasQueues;
+  const oldLevels = `levels \\d+ to ${FLOOR_LEVEL}`;
+  cluster.servesAllProtocols = true;
   await cluster.startAll(release);
   await writeSample(cluster.brokers);
-  if (hasQueues) await writeQueueSample(cluster, release);
-  const queueLoad = hasQueues ? new QueueLoad(cluster) : null;
+  await writeQueueSample(cluster, release);
+  const queueLoad = new QueueLoad(cluster);
   const load = await startLoad(cluster);
   const roll = async (ids: readonly number[], build: string, signal: NodeJS.Signals): Promise<void> => {
     for (const id of ids) {
@@ -94,7 +91,7 @@ await withMixedCluster(async (cluster) => {
       cluster.start(id, build);
       await cluster.healthy();
       for (const producer of load.values()) await producer.progress(50, TIMEOUT_MS);
-      await queueLoad?.progress(100);
+      await queueLoad.progress(100);
       console.log(`node ${id}: ${signal}, restarted on the ${build === release ? 'old' : 'new'} build`);
     }
   };
@@ -110,13 +107,13 @@ await withMixedCluster(async (cluster) => {
     await expectCli(cluster, CURRENT_BUILD, 'cluster status', 0);
   }
   await roll(NODES, CURRENT_BUILD, 'SIGTERM');
-  await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 0, new RegExp(`from ${level} to ${NEWEST}`));
+  await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 0, new RegExp(`from ${FLOOR_LEVEL} to ${NEWEST}`));
   await roll(NODES, CURRENT_BUILD, 'SIGKILL');
   await expectReleaseRefused(cluster);
   await verifyLoad(cluster, load);
-  await queueLoad?.verify();
+  await queueLoad.verify();
   await verifySample(cluster.brokers);
-  if (hasQueues) await verifyQueueSample(cluster, CURRENT_BUILD);
+  await verifyQueueSample(cluster, CURRENT_BUILD);
   const { featureLevel, uncleanElections } = await cluster.status();
   assert.deepEqual({ featureLevel, uncleanElections }, { featureLevel: NEWEST, uncleanElections: 0 });
   console.log((await cluster.cli(CURRENT_BUILD, 'cluster status')).stdout);
