@@ -1,5 +1,5 @@
 /**
- * The changes that are worse by a measure and were made on purpose. Each quotes its line in docs/operate/upgrades.md,
+ * The changes that are worse by a measure and were made on purpose. Each quotes its upgrade step in CHANGELOG.md,
  * and applies only between a baseline that lacks the line and a build that has it.
  */
 import { readFileSync } from 'node:fs';
@@ -32,7 +32,9 @@ export const INTENDED_CHANGES: readonly IntendedChange[] = [
   },
 ];
 
-export const upgradeNotesOf = (build: string): string => readFileSync(join(build, 'docs/operate/upgrades.md'), 'utf8');
+/** Up to 0.8.0, the upgrade steps are in the second file. */
+export const upgradeNotesOf = (build: string): string =>
+  ['CHANGELOG.md', 'docs/operate/upgrades.md'].map((path) => readFileSync(join(build, path), 'utf8')).join('');
 
 export function changesBetween(baselineNotes: string, buildNotes: string): readonly IntendedChange[] {
   return INTENDED_CHANGES.filter(

@@ -18,7 +18,7 @@
  * Work in native code, such as compression, is not counted.
  *
  * A measure is worse if it is twice as bad and beyond its slack in judge.ts, in two of three schedules. A finding prints the command
- * that repeats it, and `--shape` simplifies its program. If the change is intended, describe it in docs/operate/upgrades.md, and quote
+ * that repeats it, and `--shape` simplifies its program. If the change is intended, describe it in CHANGELOG.md, and quote
  * that line in intended.ts.
  */
 import { randomInt } from 'node:crypto';
