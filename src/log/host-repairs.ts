@@ -4,7 +4,7 @@
  * Embedded logs send no hole marks, so members with and without batch lists work together.
  */
 import type { GroupId } from '../../raft/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
 import { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import type { Host, Settings } from './contract.ts';
 import { storePath } from './directory.ts';
@@ -33,7 +33,7 @@ export function makeRepairs({ rpc, ports, transport }: Host, groups: Groups): Lo
     // Another group's log of the same name can have the same offsets and terms.
     mayAsk: (node, id) =>
       groups.get(id)?.members.isLinked(node) === true &&
-      (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FeatureLevel.V5,
+      (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FLOOR_LEVEL,
     unprovenAdvice: 'restore a backup, unless a snapshot or a trim covers them',
     onUnfilled: (id, outcome) =>
       groups

@@ -144,7 +144,7 @@ export class LogHost implements Host, GroupHost {
       this.#peerEvents(),
     );
     this.transport.onRoom(() => this.replicas.onRoom());
-    this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true, allowanceMs });
+    this.rpc = new Rpc({ self, ports, transport: this.transport, allowanceMs });
     this.stalls = new Stalls(this, secured.startHeartbeatThread ?? ports.startHeartbeatThread);
     this.repairs = makeRepairs(this, this.#byId);
     this.scrub = makeScrubber(this, this.#byId, settings);

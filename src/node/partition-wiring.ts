@@ -13,7 +13,6 @@ import {
   QuorumGroups,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
 import { longNow } from '../platform/ports/index.ts';
 import { Replica } from '../replication/replica/index.ts';
 import { groupConfig } from './node-groups.ts';
@@ -55,7 +54,6 @@ export function makeHosting(parts: NodeParts): Hosting {
       onViolation: (partition, reason) => parts.failed.onViolation(partition, reason),
       onQueuePartition: (partition) => parts.queueEngine.host(partition),
       onPinned: (partition) => parts.forwarding.onPinned(partition),
-      featureLevel: () => parts.image().featureLevel,
       producerPeers: (id) => producers.peersOf(id),
       isHeld: (id) => parts.backups.holds.covers(id),
       dependsOnLowNodes: (id) => dependsOnNodes(parts, id, parts.withoutSpace.latest.sends),
@@ -88,8 +86,7 @@ function startReplica(parts: NodeParts, spec: ReplicaSpec): Replica {
     throttle: parts.throttle,
     sink: ports.log,
     snapshots: null,
-    maySkip: (hole, from, followerStart) =>
-      parts.image().featureLevel >= FeatureLevel.V5 && parts.repairs.maySkip(spec.group, hole, from, followerStart),
+    maySkip: (hole, from, followerStart) => parts.repairs.maySkip(spec.group, hole, from, followerStart),
     lacksReplicas: (use) => dependsOnNodes(parts, spec.id, parts.withoutSpace.latest[use]),
     // After two heartbeat intervals.
     hasLeaderStopped: (use) =>

@@ -2,7 +2,6 @@
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { BrokerLife } from '../cluster/controller/index.ts';
 import { isBelowFloor } from '../cluster/metadata/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { PeerEvents } from '../replication/peer/index.ts';
 import { linkAllowance, Rpc } from '../replication/rpc/index.ts';
 import { refusalBelowFloor } from './floor-raise.ts';
@@ -12,13 +11,11 @@ import { directoryEvents } from './replaced-directories.ts';
 import { describeVoters, DISCOVER_VOTERS } from './voter-discovery.ts';
 
 export function makeRpc(parts: NodeParts, self: BrokerLife): Rpc {
-  const mayFragment = (): boolean => parts.image().featureLevel >= FeatureLevel.V3;
   const { ports, config } = parts.options;
   const rpc = new Rpc({
     self,
     ports,
     transport: parts.transport,
-    mayFragment,
     refusalOf: (method) => refusalBelowFloor(parts.image(), method),
     allowanceMs: linkAllowance(config.timing),
     largeItemBytes: config.thresholds?.relayedItem,

@@ -15,7 +15,7 @@ import {
   partitionOf,
 } from '../partition/index.ts';
 import type { Hosting, QueueHoles } from '../partition/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import { LogRepairs } from '../replication/repair/index.ts';
 import type { RepairOutcome } from '../replication/repair/index.ts';
@@ -98,7 +98,7 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
 }
 
 function isOlder({ transport }: RepairingNode, peer: NodeId): boolean {
-  return (transport.status(peer)?.identity?.software.maxLevel ?? Infinity) < FeatureLevel.V5;
+  return (transport.status(peer)?.identity?.software.maxLevel ?? Infinity) < FLOOR_LEVEL;
 }
 
 function resignIfUncommitted({ options }: RepairingNode, { replica }: MetadataGroup, outcome: RepairOutcome): void {

@@ -74,7 +74,6 @@ export interface PartitionHooks {
   readonly onQueuePartition?: (partition: Partition) => void;
   /** A forwarded batch pins the log until `settleForward` is called for it. */
   readonly onPinned?: (partition: Partition) => void;
-  readonly featureLevel?: () => number;
   readonly producerPeers?: (id: PartitionId) => ProducerPeers;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
@@ -136,7 +135,6 @@ export class Partition {
       wallNow: hooks.wallNow,
       isAvailable: () => this.#isAvailable(),
       sink: hooks.sink,
-      featureLevel: hooks.featureLevel,
       expirationMs: () => this.#settings.producerExpirationMs,
       highWatermark: () => this.#highWatermark,
       onProgress: () => {

@@ -234,11 +234,6 @@ describe('a backup that cannot be made', () => {
     await expect(copy(session)).rejects.toThrow('lost committed records below offset 2 in an unclean election');
   });
 
-  it('refuses an old feature level', async () => {
-    const { begin } = await open({ nodes: 1, settings: ['feature.level.initial=2'] });
-    await expect(begin()).rejects.toThrow('a backup needs feature level 3');
-  });
-
   it('refuses bad requests, and tells a deleted topic from other errors', async () => {
     const { cluster, client, admin, write, begin, copy } = await open({ nodes: 1 });
     await write('a');

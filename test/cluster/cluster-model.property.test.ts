@@ -250,20 +250,17 @@ const commands = fc.oneof(
 
 it.each(['isr', 'quorum'])('a topic with replication=%s behaves as one append-only log', async (replication) => {
   const seeds = fc.noShrink(fc.nat());
-  // Elections rank logs differently from feature level 7 on.
-  const levels = fc.constantFrom(7, 6);
   const property = fc.asyncProperty(
     seeds,
-    levels,
     fc.commands([commands], { maxCommands: 20, size: 'max' }),
-    async (seed, level, steps) => {
+    async (seed, steps) => {
       const model: Model = { sent: [], committed: {}, faulty: false, nodes: [...FOUNDERS], spares: [...SPARES] };
       const cluster = new TestCluster(
         new SimCluster({
           nodes: FOUNDERS.length + SPARES.length,
           voters: FOUNDERS.length,
           seed,
-          settings: [...AUTOPILOT, `feature.level.initial=${level}`],
+          settings: AUTOPILOT,
         }),
       );
       await heal(model, cluster);

@@ -1,4 +1,4 @@
-/** A mirror logs in to its source, shows its credentials nowhere, and needs feature level 3. */
+/** A mirror logs in to its source, and shows its credentials nowhere. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { present } from '../../raft/index.ts';
@@ -47,11 +47,6 @@ it('keeps the password out of answers, logs and dumps, and forgets it at promoti
   const text = JSON.stringify([shown, stored()]);
   expect(text).toMatch(/create mirror m.*SASL_PLAINTEXT/);
   expect(text).not.toContain(PASSWORD);
-});
-
-it('is refused below feature level 3', async () => {
-  const rig = await MirrorRig.start({}, { settings: ['feature.level.initial=2'] });
-  await expect(rig.create()).rejects.toThrow('mirrors need feature level 3');
 });
 
 it("reads a secret from the node's disk at each login, and stores only its name", async () => {

@@ -61,10 +61,6 @@ it('stops where the gap has no room to end the open transactions', async () => {
   expect(await (await overtaken(3)).failure('t')).toMatch('while 2 transactions were open');
 });
 
-it('skips nothing below feature level 4, which cannot store the count', async () => {
-  expect(await (await overtaken(4, ['feature.level.initial=3'])).failure('t')).toMatch('deleted offsets 2 to 3');
-});
-
 const [INT, LONG] = ['2147483647', '9223372036854775807'];
 /** Each topic config of Kafka 4's LogConfig, with its choices or the ends of its range. The range check of a double lets NaN pass. */
 const KAFKA_VALUES: readonly (readonly [string, readonly string[]])[] = [

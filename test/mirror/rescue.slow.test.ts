@@ -22,44 +22,38 @@ async function rescued(rig: MirrorRig): Promise<readonly string[]> {
   return rig.wait(read());
 }
 
-it.each([
-  [4, 1],
-  [3, null],
-])(
-  'finds cut-off transactions, the tail and what the mirror never saw, at feature level %i',
-  async (level, divergesAt) => {
-    const rig = await MirrorRig.start({}, { settings: [`feature.level.initial=${level}`] });
-    const { source, target } = rig;
-    for (const topic of ['t', 'u']) {
-      await source.topic(topic);
-      await source.write(topic, ['copied']);
-    }
-    const open = async (transactionalId: string): Promise<TransactionalProducer> => {
-      const producer = new TransactionalProducer(source.client, { transactionalId });
-      await rig.wait(producer.init());
-      producer.begin();
-      await rig.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.from(transactionalId) }));
-      return producer;
-    };
-    const [committed, aborted] = [await open('cut off'), await open('aborted')];
-    await source.write('t', ['copied behind a transaction']);
-    await rig.create();
-    await rig.caughtUp();
-    await rig.promote(true);
-    expect((await rig.status()).topics[0]?.partitions).toMatchObject([{ divergesAt }]);
+it('finds cut-off transactions, the tail and what the mirror never saw', async () => {
+  const rig = await MirrorRig.start();
+  const { source, target } = rig;
+  for (const topic of ['t', 'u']) {
+    await source.topic(topic);
+    await source.write(topic, ['copied']);
+  }
+  const open = async (transactionalId: string): Promise<TransactionalProducer> => {
+    const producer = new TransactionalProducer(source.client, { transactionalId });
+    await rig.wait(producer.init());
+    producer.begin();
+    await rig.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.from(transactionalId) }));
+    return producer;
+  };
+  const [committed, aborted] = [await open('cut off'), await open('aborted')];
+  await source.write('t', ['copied behind a transaction']);
+  await rig.create();
+  await rig.caughtUp();
+  await rig.promote(true);
+  expect((await rig.status()).topics[0]?.partitions).toMatchObject([{ divergesAt: 1 }]);
 
-    await rig.wait(Promise.all([committed.commit(), aborted.abort()]));
-    await rig.wait(source.admin.createPartitions('t', 2));
-    await rig.wait(source.admin.deleteTopic('u'));
-    for (const topic of ['u', 'v']) await source.topic(topic);
-    await source.write('t', ['tail']);
-    await source.write('t', ['new partition'], 1);
-    await source.write('u', ['recreated']);
-    await source.write('v', ['new topic']);
-    await target.write('t', ['own', 'records']);
-    expect(await rescued(rig)).toEqual(['cut off', 'new partition', 'new topic', 'recreated', 'tail']);
-  },
-);
+  await rig.wait(Promise.all([committed.commit(), aborted.abort()]));
+  await rig.wait(source.admin.createPartitions('t', 2));
+  await rig.wait(source.admin.deleteTopic('u'));
+  for (const topic of ['u', 'v']) await source.topic(topic);
+  await source.write('t', ['tail']);
+  await source.write('t', ['new partition'], 1);
+  await source.write('u', ['recreated']);
+  await source.write('v', ['new topic']);
+  await target.write('t', ['own', 'records']);
+  expect(await rescued(rig)).toEqual(['cut off', 'new partition', 'new topic', 'recreated', 'tail']);
+});
 
 it('reports what the source has deleted since', async () => {
   const rig = await MirrorRig.start();

@@ -9,6 +9,7 @@ import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { ANONYMOUS } from '../../src/security/index.ts';
 import { ClientLogin } from '../../src/server/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
+import { recordUpgradeTime } from '../rigs/upgrade-time.ts';
 
 async function start(settings: readonly string[] = []) {
   const simulation = new SimCluster({ nodes: 1, seed: 1, settings: ['offsets.topic.num.partitions=1', ...settings] });
@@ -161,7 +162,7 @@ it.each([
   ['rocketmq', ['own', 'declared', 'early']],
   ['stomp', ['own', 'declared']],
 ])('with %s, the unmarked offsets of %j outlast an upgrade', async (protocol, kept) => {
-  const { cluster, simulation, node, live } = await start([`protocols=${protocol}`, 'feature.level.initial=4']);
+  const { cluster, simulation, node, live } = await start([`protocols=${protocol}`]);
   await cluster.createTopic('own', 1, { 'queue.mode': 'subscriptions' });
   await cluster.createTopic('t');
   const changes = [{ key: 'rocketmq.group', value: 'true' }];
@@ -171,15 +172,8 @@ it.each([
   const commit = (id) => cluster.until(groups.commit(id, [{ topic: topics[id], partition: 0, offset: 0 }]));
   const stored = (id) => node().coordinators.groups.partitions()[0].image.offset(id, topics[id], 0);
   const unmarked = () => Object.keys(topics).filter((id) => stored(id)?.metadata === '');
-  for (const id of ['own', 'declared']) await commit(id);
-  if (protocol === 'rocketmq') {
-    const rocket = await cluster.until(RemotingClient.connect(simulation.clientPorts().network, 'node1', 9876));
-    await cluster.until(rocket.call(15, { consumerGroup: 'early', topic: 't', queueId: 0, commitOffset: 0 }));
-  } else await commit('early');
-  await cluster.pass(2000);
-  await live(1, '8d');
-  expect(unmarked()).toEqual(kept);
-  await cluster.until(node().commands().submit({ kind: 'raise-feature-level', level: 5, validateOnly: false }, 5000));
+  for (const id of ['own', 'declared', 'early']) await commit(id);
+  await recordUpgradeTime(simulation);
   await live(1, '2h');
   await commit('late');
   expect(unmarked()).toContain('late');
@@ -188,13 +182,13 @@ it.each([
   expect(decodeImage(encodeImage(node().image())).image.upgradedAt).toBeGreaterThan(0);
 });
 
-it.each([4, 5])('level %i stores only the fields of its format, and a start compacts nothing', async (level) => {
-  const { cluster, partition, live, produce } = await start([`feature.level.initial=${level}`]);
+it('a start compacts nothing', async () => {
+  const { cluster, partition, live, produce } = await start([]);
   await cluster.createTopic('t', 1, { 'cleanup.policy': 'compact' });
   await produce('k', 'v');
   await live(2, '8d');
   const { cleaned, leftovers, segments } = partition().replica.log.record;
-  expect([cleaned, leftovers !== undefined, segments[0].firstTimestamp !== null]).toEqual([1, level > 4, level > 4]);
+  expect([cleaned, leftovers !== undefined, segments[0].firstTimestamp !== null]).toEqual([1, true, true]);
   expect(partition().compactionNeed()).toBeNull();
 });
 

@@ -103,8 +103,8 @@ it('a first start logs no refusal, also with nodes that only join', async () => 
 });
 
 describe('without a recovery, a replaced directory', () => {
-  it.each([7, 8])('is refused while its successor runs, and returns afterwards, at level %i', async (level) => {
-    const cluster = await started({ settings: [`feature.level.initial=${level}`] });
+  it('is refused while its successor runs, and returns afterwards', async () => {
+    const cluster = await started();
     cluster.kill(3);
     await replace(cluster, 3);
     const restarts = logged(cluster, 1, 'peer restarted').length;

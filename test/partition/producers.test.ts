@@ -68,12 +68,11 @@ describe('sequence check', () => {
     };
     const state = new ProducerState();
     for (const producerEpoch of [2, 2]) state.apply({ ...marker, producerEpoch }, 0);
-    expect(JSON.parse(state.encode(3)).producers[0]).toHaveLength(7);
-    state.restore(state.encode(4), 0);
+    state.restore(state.encode(), 0);
     expect(state.check(batch(7, 1, 2))).toEqual({ kind: 'next' });
     expect(state.check(batch(7, 1, 1))).toMatchObject({ kind: 'fenced' });
     state.apply({ ...marker, producerEpoch: 3 }, 0);
-    state.restore(state.encode(4), 0);
+    state.restore(state.encode(), 0);
     expect(state.check(batch(7, 1, 3))).toEqual({ kind: 'out-of-order', expected: 0 });
   });
 

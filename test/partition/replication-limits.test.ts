@@ -12,7 +12,6 @@ function limitsOf(replication, leader, goal, configs, isr = [1, 2, 3]) {
   const partition = { index: 0, replication, leader, replicas: [1, 2, 4, 3], isr, reassignment };
   const image = {
     ...emptyImage(),
-    featureLevel: 6,
     clusterConfigs: new Map(configs),
     topicsById: new Map([['id', { id: 'id', configs: new Map(), partitions: [partition] }]]),
   };

@@ -43,7 +43,7 @@ export class SettingsComparison {
   }
 
   get #isComplete(): boolean {
-    return this.#source.size > 0 && this.#target.size > 0;
+    return this.#source.size > 0;
   }
 
   /** The value of a node setting in the target after the restore. */
@@ -87,8 +87,7 @@ export class SettingsComparison {
   }
 
   *nodeWarnings(): Generator<string> {
-    if (!this.#isComplete)
-      yield `node settings are not compared, because the ${this.#source.size === 0 ? 'backup' : 'cluster'} is of an older release`;
+    if (!this.#isComplete) yield 'node settings are not compared, because the backup is of an older release';
     for (const [key, value] of this.#source) {
       const [before, after] = [this.#image.clusterConfigs.get(key) ?? value, this.setting(key)];
       if (after !== undefined && after !== before && !TOPIC_DEFAULTS.has(key))

@@ -39,7 +39,7 @@ export interface NodeFindings {
 export interface HealthFacts<Partition extends PartitionFacts> {
   /** Why the metadata may be out of date. */
   readonly staleness?: string | null;
-  /** A result to which the other facts are added; no reason is listed twice. Older releases report no `health`. */
+  /** A result to which the other facts are added; no reason is listed twice. */
   readonly earlier?: Pick<Assessment, 'verdict' | 'reasons'> & { readonly health?: Health };
   /** Its faults are described, whereas those of `partitions` are counted. */
   readonly partition?: Partition | undefined;

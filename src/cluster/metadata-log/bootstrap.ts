@@ -12,7 +12,6 @@
 import { includesVoter, millis } from '../../../raft/index.ts';
 import type { NodeId, Voter } from '../../../raft/index.ts';
 import type { Clock, Store, Timer } from '../../../storage/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Greeting, PeerIdentity, Registration } from '../../replication/peer/index.ts';
@@ -144,11 +143,11 @@ export class Bootstrap {
   /** After a restart, only a sole voter can still be claimed, and only by a cluster with another id. */
   #mayBeClaimed(claimant: string): boolean {
     const { self, clock, image, isRegistered } = this.#options;
-    const { voters, clusterId, featureLevel } = image();
+    const { voters, clusterId } = image();
     if (this.#isStopped) return false;
     if (this.#foundedAt !== null) return voters.length <= 1 || clock.now() - this.#foundedAt <= CLAIM_PERIOD_MS;
     const isSoleVoter = this.#isAlone && voters.length === 1 && includesVoter(voters, self);
-    return isSoleVoter && isRegistered() && claimant !== clusterId && featureLevel >= FeatureLevel.V6;
+    return isSoleVoter && isRegistered() && claimant !== clusterId;
   }
 
   /** A stranger that was merely told to join this address has not registered it. A caller whose id is in use here was replaced. */

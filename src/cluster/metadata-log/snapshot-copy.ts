@@ -1,7 +1,5 @@
 /**
  * `metadata.snapshot`: a node's committed image, for a starting peer whose damage no batches can repair.
- *
- * The image is one stream message. Below feature level 3, or from a donor that is starting, that limits it to 64 MiB.
  */
 import { byteCount, METADATA_GROUP, offset } from '../../../raft/index.ts';
 import type { LogPosition, Offset, Term, Voter } from '../../../raft/index.ts';

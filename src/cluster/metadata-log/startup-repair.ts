@@ -6,7 +6,7 @@ import { METADATA_GROUP, millis, offset, present, termBefore } from '../../../ra
 import type { NodeId } from '../../../raft/index.ts';
 import { describeFailure, failureOf, lastingFailure } from '../../../storage/index.ts';
 import type { Clock, LogFailure, LogSettings, Store } from '../../../storage/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { PeerTransport, Registration } from '../../replication/peer/index.ts';
 import type { LogRepairs } from '../../replication/repair/index.ts';
@@ -48,7 +48,7 @@ export interface StartupRepairOptions {
   readonly onBrokers: () => void;
 }
 
-/** `older`: its release donates only batches. */
+/** `older`: it does not support the floor, and is not asked. */
 type PeerState = SnapshotResponse['donor'] | 'older' | 'unreachable';
 type Answers = ReadonlyMap<NodeId, PeerState>;
 
@@ -181,7 +181,7 @@ export class StartupRepair {
     if (node === self) return { donor: 'starting', snapshot: await donateSnapshot(store, null, request) };
     const status = transport.status(node);
     if (this.#isStopped || status?.connected !== true) return { donor: 'unreachable', snapshot: null };
-    if ((status.identity?.software.maxLevel ?? 0) < FeatureLevel.V6) return { donor: 'older', snapshot: null };
+    if ((status.identity?.software.maxLevel ?? 0) < FLOOR_LEVEL) return { donor: 'older', snapshot: null };
     const result = await streams.transfer(node, COPY_SNAPSHOT, request, COPY_TIMEOUT_MS);
     return result.kind === 'ok' ? result.value : { donor: 'unreachable', snapshot: null };
   }
@@ -227,7 +227,7 @@ function verdictOn(failure: LogFailure, answers: Answers): LogFailure {
   const older = nodesIn(answers, 'older');
   const cause =
     older.length > 0
-      ? `no node has provided a copy, and the older release on node ${older.join(', ')} cannot send a snapshot`
+      ? `no node has provided a copy, and the older release on node ${older.join(', ')} is not asked for one`
       : 'no other node has an intact copy';
   return { ...failure, reason: `${failure.reason}; ${cause}` };
 }

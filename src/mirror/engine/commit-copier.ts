@@ -4,7 +4,6 @@ import { partitionName } from '../../client/index.ts';
 import type { CommittedOffset, MirrorStatus } from '../../client/index.ts';
 import { mirrorCopyOf } from '../../cluster/metadata/index.ts';
 import type { Mirror } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MirrorHost } from '../service.ts';
 import { COPY_COMMITS } from './commit-writer.ts';
 import type { CommitResult, CommitsRequest, CopiedOffset } from './commit-writer.ts';
@@ -43,8 +42,7 @@ export class CommitCopier {
     const known = this.#known.filter((group) => source.selectsGroup(group));
     const { servesRocketMq = false } = host.coordinators.groups.options;
     const marksRocketMq = async (node: number): Promise<boolean> =>
-      host.image().featureLevel >= FeatureLevel.V5 &&
-      (servesRocketMq || (this.#mayBeRocketMq ||= await mayServeRocketMq(source, node)));
+      servesRocketMq || (this.#mayBeRocketMq ||= await mayServeRocketMq(source, node));
     const { commits, shareGroups, denied } = await readGroups(source, known, isFinal, marksRocketMq);
     const results = new Map<string, CommitResult>([
       ...shareGroups.map(

@@ -13,9 +13,9 @@ export interface CopyProgress extends TopicPartition {
   /** The high watermark. */
   readonly end: number;
   readonly logEnd: number;
-  /** The last stable offset; null while it is unknown. Nodes before feature level 4 send neither this nor `hasCaughtUp`. */
-  readonly stableEnd?: number | null;
-  readonly hasCaughtUp?: boolean;
+  /** The last stable offset; null while it is unknown. */
+  readonly stableEnd: number | null;
+  readonly hasCaughtUp: boolean;
   /** The log was found equal to the source's in its current epoch. */
   readonly isVerified: boolean;
   /** See `MirroredTopic.safeUntil`. Null while the partition is not being copied. */

@@ -14,7 +14,6 @@ import {
   topicConfigNumber,
 } from '../../cluster/metadata/index.ts';
 import type { Mirror } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MirrorHost } from '../service.ts';
 import type { CommitCopier } from './commit-copier.ts';
 import { SAFE_STEPS } from './compaction-guard.ts';
@@ -171,7 +170,7 @@ export class Supervisor {
   #newBrokers(): readonly MirrorChange[] {
     const { version, settings } = this.#mirror;
     const { brokers, clusterId } = this.#source.client.metadata;
-    if (this.#host.image().featureLevel < FeatureLevel.V7 || clusterId !== settings.sourceClusterId) return [];
+    if (clusterId !== settings.sourceClusterId) return [];
     const addresses = [...brokers.values()]
       .map((broker) => formatAddress(broker))
       .filter((address) => address.length <= MIRROR_LIMITS.textLength && !settings.bootstrap.includes(address))

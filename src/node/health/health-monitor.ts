@@ -26,7 +26,6 @@ interface PeerView {
   readonly isSteady?: boolean;
   /** It has a controller, which has fenced or demoted the caller. */
   readonly isCallerOut: boolean;
-  /** Absent from older releases. */
   readonly isCallerDemoted?: true;
 }
 
@@ -191,7 +190,7 @@ export class HealthMonitor implements NodeHealth {
     const askedAt = options.ports.clock.now();
     for (const peer of new Set([...this.#voters(), ...witnesses, ...report.silent])) {
       if (peer === this.#self) continue;
-      // A peer that is unreachable, or of an older release, has no say.
+      // A peer that is unreachable has no say.
       void rpc.call(peer, REPORT_HEALTH, report).then(({ value }) => {
         if (value !== undefined) this.#views.set(peer, { ...value, askedAt, at: options.ports.clock.now() });
       });

@@ -41,7 +41,6 @@ import {
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../../cluster/metadata/index.ts';
 import { isRegistered } from '../../cluster/serving/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import { BackgroundLoads } from '../producers/background-loads.ts';
@@ -771,7 +770,7 @@ export function assignmentOf(record: PartitionRecord, image: MetadataImage, minI
     minInsyncReplicas,
     uncleanTerm: record.uncleanTerm,
     uncomparedTerm: record.uncomparedTerm,
-    recordsMatchedTerm: image.featureLevel >= FeatureLevel.V7,
+    recordsMatchedTerm: true,
   };
 }
 

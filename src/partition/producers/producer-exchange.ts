@@ -1,4 +1,4 @@
-/** Passes producer state to a replica that cannot replay it: after a reset, or above a hole. Needs feature level 5. */
+/** Passes producer state to a replica that cannot replay it: after a reset, or above a hole. */
 import type { LogPosition, NodeId } from '../../../raft/index.ts';
 import { isName, isWhole } from '../../../storage/index.ts';
 import type { Clock, PrefixState, Store } from '../../../storage/index.ts';

@@ -7,7 +7,6 @@
  */
 import { offset } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import type { ProducerState } from './producer-state.ts';
 import { RETRY_PERIOD_MS } from './producer-window.ts';
@@ -15,7 +14,7 @@ import { RETRY_PERIOD_MS } from './producer-window.ts';
 /** Saved at the offset below which producers have expired. */
 const EXPIRED_NAME = 'producers-expired';
 const EXPIRED_STATE = Buffer.from('{}');
-/** JSON: `[[end, wall time] …]`. From feature level 5. */
+/** JSON: `[[end, wall time] …]`. */
 const MARKS_NAME = 'append-times';
 const MARKS_PER_PERIOD = 16;
 const MARKS_MAX = 2 * MARKS_PER_PERIOD;
@@ -25,7 +24,6 @@ export interface ExpiryOptions {
   /** Monotonic milliseconds. */
   readonly now: () => number;
   readonly wallNow: () => number;
-  readonly featureLevel: (() => number) | undefined;
   /** Producers of which nothing was seen for so long are forgotten (Kafka: producer.id.expiration.ms). */
   readonly expirationMs: () => number;
   readonly highWatermark: () => Offset;
@@ -103,7 +101,7 @@ export class ProducerExpiry {
   }
 
   #mark(now: number): void {
-    const { replica, wallNow, expirationMs, featureLevel } = this.#options;
+    const { replica, wallNow, expirationMs } = this.#options;
     const [end, last] = [this.#committedEnd(), this.#marks.at(-1)];
     if (end <= Math.max(last?.end ?? 0, this.#expiredEnd)) return;
     const wallTime = Math.ceil(wallNow() - (now - this.#appendedAt));
@@ -113,7 +111,6 @@ export class ProducerExpiry {
       (mark) => mark.end > this.#expiredEnd && slotOf(mark.wallTime) < slotOf(wallTime),
     );
     this.#marks = [...earlier, { end, wallTime, at: this.#appendedAt }].slice(-MARKS_MAX);
-    if ((featureLevel?.() ?? 0) < FeatureLevel.V5) return;
     const rows = this.#marks.map((mark) => [mark.end, mark.wallTime]);
     replica().log.saveState(MARKS_NAME, end, Buffer.from(JSON.stringify(rows)));
   }

@@ -36,7 +36,6 @@ export interface ProducerPeers {
 export interface ReplayHooks {
   readonly now: () => number;
   readonly highWatermark: () => Offset;
-  /** Null below feature level 5. */
   readonly peers: () => ProducerPeers | null;
   /** It waits for more than the local disk; null: no longer. */
   readonly onBlocked: (reason: string | null) => void;

@@ -4,14 +4,13 @@
  * ```
  *  { "version": 2, "producers": [[id, epoch, batches, lastTimestamp, coordinatorTerm, openFrom, end] …], "aborted": [entry …] }
  *  without `end`                    written by 0.3.0 or earlier
- *  with `true` after `end`          its sequence is unknown; from feature level 4
+ *  with `true` after `end`          its sequence is unknown
  *  with "forwards": [mark …]       if forwarded batches are unsettled
- *  with "ended": [transaction …]    if markers are not committed yet; from feature level 5
+ *  with "ended": [transaction …]    if markers are not committed yet
  *  [[id, epoch, batches] …]         before transactions: nothing was open, nothing aborted
  * ```
  */
 import { assert, offset as toOffset } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { AbortedEntry } from '../transactions/aborted-index.ts';
 import type { ForwardMark } from './forward-marks.ts';
 import type { Ended } from '../transactions/open-transactions.ts';
@@ -51,20 +50,17 @@ export interface ProducerSnapshot {
   readonly ended?: readonly Ended[];
 }
 
-export function encodeProducers(
-  { producers, aborted, forwards = [], ended = [] }: ProducerSnapshot,
-  featureLevel: number = FeatureLevel.V4,
-): Uint8Array {
+export function encodeProducers({ producers, aborted, forwards = [], ended = [] }: ProducerSnapshot): Uint8Array {
   const saved: Saved = {
     version: VERSION,
     producers: [...producers].map(([id, producer]): Row => {
       const { producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end } = producer;
       const row = [id, producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end] as const;
-      return producer.isSequenceUnknown === true && featureLevel >= FeatureLevel.V4 ? [...row, true] : row;
+      return producer.isSequenceUnknown === true ? [...row, true] : row;
     }),
     aborted,
     ...(forwards.length === 0 ? {} : { forwards }),
-    ...(ended.length > 0 && featureLevel >= FeatureLevel.V5 && { ended }),
+    ...(ended.length > 0 && { ended }),
   };
   return Buffer.from(JSON.stringify(saved));
 }

@@ -288,16 +288,13 @@ export class ProducerState {
   }
 
   /** All producers and aborted transactions, for `ReplicaLog.saveState`. */
-  encode(featureLevel?: number): Uint8Array {
-    return encodeProducers(
-      {
-        producers: this.#producers,
-        aborted: this.#aborted.entries,
-        forwards: [...this.forwards.unsettled],
-        ended: this.#transactions.ended,
-      },
-      featureLevel,
-    );
+  encode(): Uint8Array {
+    return encodeProducers({
+      producers: this.#producers,
+      aborted: this.#aborted.entries,
+      forwards: [...this.forwards.unsettled],
+      ended: this.#transactions.ended,
+    });
   }
 
   /**

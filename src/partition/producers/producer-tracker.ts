@@ -17,7 +17,6 @@ import type { LogPosition, Offset } from '../../../raft/index.ts';
 import { marksHole } from '../../../storage/batch/index.ts';
 import { headerOf } from '../../../storage/index.ts';
 import type { OffsetRange, PrefixState, StoredBatch } from '../../../storage/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
 import { ProducerExpiry } from './producer-expiry.ts';
@@ -159,7 +158,7 @@ export class ProducerTracker {
     const { log } = this.#options.replica();
     if (this.covers && isAnyRepaired(this.#unread, log.integrity.holes)) return this.rebuild();
     // No later replay then has to pass the hole.
-    if (this.covers && this.#hasStartStates() && log.integrity.holes.length > 0) this.#save(log.logEnd);
+    if (this.covers && log.integrity.holes.length > 0) this.#save(log.logEnd);
   }
 
   onRoleChange(): void {
@@ -176,7 +175,7 @@ export class ProducerTracker {
       const { settings, compactedEnd, logEnd } = replica.log;
       // After a compaction, this state lacks the aborts of records that the other replica may still have.
       if (settings.compact || compactedEnd > 0) return null;
-      return { ...positionAt(replica, logEnd), state: this.state.encode(FeatureLevel.V5) };
+      return { ...positionAt(replica, logEnd), state: this.state.encode() };
     }
     // Below its own start no term can be compared, and only a leader's history is certain to last.
     const isKnown = start.end < replica.log.logStart ? replica.leads : hasPosition(replica, start);
@@ -193,7 +192,7 @@ export class ProducerTracker {
     const replica = this.#options.replica();
     const { log } = replica;
     if (this.covers && replica.leads) this.#decidedEnd = this.state.transactions.ended[0]?.markerOffset ?? log.logEnd;
-    if (log.logEnd === (this.#hasStartStates() ? 0 : log.logStart)) {
+    if (log.logEnd === 0) {
       this.state.clear();
       this.#expiry.resume({ expiredEnd: 0, marks: [] });
       return this.#become('ready');
@@ -203,7 +202,7 @@ export class ProducerTracker {
     this.#replay = new ProducerReplay(replica, this.state, {
       now,
       highWatermark,
-      peers: () => (this.#hasStartStates() ? peers() : null),
+      peers,
       onBlocked: (reason) => this.#onBlocked(reason),
       onNewStart: () => this.#saveStart(log.logStart),
     });
@@ -258,13 +257,8 @@ export class ProducerTracker {
     this.#options.onProgress();
   }
 
-  #hasStartStates(): boolean {
-    return (this.#options.featureLevel?.() ?? 0) >= FeatureLevel.V5;
-  }
-
   #saveStart(start: Offset): void {
     this.#isStartUnsaved = false;
-    if (!this.#hasStartStates()) return;
     const replica = this.#options.replica();
     const below = this.state.below(start);
     replica.log.saveStartState({ ...positionAt(replica, start), state: below.encode() }, below.size > 0);
@@ -273,7 +267,7 @@ export class ProducerTracker {
   #save(end: Offset): void {
     this.#bytesSinceSave = 0;
     this.#unsavedOutcomesEnd = null;
-    this.#options.replica().log.saveState(STATE_NAME, end, this.state.encode(this.#options.featureLevel?.()));
+    this.#options.replica().log.saveState(STATE_NAME, end, this.state.encode());
   }
 
   #apply(batch: StoredBatch, now: number): void {

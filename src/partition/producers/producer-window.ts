@@ -1,6 +1,6 @@
 /**
  * A control batch that repeats the last batches of one idempotent producer, so that a replica still recognizes their retries
- * once the log start has passed them. Needs feature level 4.
+ * once the log start has passed them.
  *
  * The producer is named in the batch header, where an import replaces it as in any other batch.
  */

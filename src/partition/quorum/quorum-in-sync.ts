@@ -1,5 +1,5 @@
 /**
- * Reports which voters of the quorum partitions that this node leads are in sync, from feature level 5. A replica joins when it
+ * Reports which voters of the quorum partitions that this node leads are in sync. A replica joins when it
  * has every committed record or keeps pace with the leader, and leaves when it lags (`raft/lag.ts`).
  */
 import { hearsMajority, keepsPace, lagsAt, millis, stallsAt } from '../../../raft/index.ts';
@@ -8,7 +8,6 @@ import type { Clock } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { hasVote, isLive, isOfflineReplica, partitionVoters } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import { Periodic } from '../../platform/ports/index.ts';
 import type { Partition } from '../partition.ts';
@@ -66,8 +65,7 @@ export class QuorumInSync {
 
   /** Every new leadership shows in an image. */
   onImage(): void {
-    if (!this.#checks.isRunning && !this.#checks.isStopped && this.#ports.image().featureLevel >= FeatureLevel.V5)
-      this.#check();
+    if (!this.#checks.isRunning && !this.#checks.isStopped) this.#check();
   }
 
   stop(): void {

@@ -10,7 +10,7 @@
  * Senders ask for `room` first, so little of each flow waits here, and the rest is read from the log late.
  */
 import type { GroupId, Millis } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../../platform/feature-level/index.ts';
 import type { Connection } from '../../platform/ports/index.ts';
 import { FlowQueue } from './flow-queue.ts';
 import type { FlowId, Piece } from './flow-queue.ts';
@@ -22,7 +22,7 @@ import { OutgoingLane } from './outgoing-lane.ts';
 import type { LaneOptions } from './outgoing-lane.ts';
 import type { AttachmentOwner, LinkUse } from './peer-transport.ts';
 
-/** Every release responds to it: before 0.7.0, as an unknown method. */
+/** A peer below the floor may respond to it as to an unknown method. */
 export const PROBE_METHOD = 'link.probe';
 /** The transport's posts on this channel have the share of copies. */
 export const COPY_CHANNEL = 2;
@@ -96,7 +96,7 @@ export class DataLane {
 
   /** @param peerLevel the highest feature level that the peer supports */
   open(connection: Connection, peerLevel: number): void {
-    this.#maySplit = peerLevel >= FeatureLevel.V7;
+    this.#maySplit = peerLevel >= FLOOR_LEVEL;
     this.#period.since = this.#options.clock.now();
     this.#lane.open(connection);
     if (this.#queue.bytes > 0) this.#lane.scheduleFlush();
@@ -187,7 +187,7 @@ export class DataLane {
     hasData: boolean,
     owner: AttachmentOwner | undefined,
   ): void {
-    const builder = new FrameBuilder(this.#options.featureLevel() >= FeatureLevel.V6);
+    const builder = new FrameBuilder(this.#options.featureLevel() >= FLOOR_LEVEL);
     builder.add(item, attachment);
     const message = item.kind === 'message' ? item.message : null;
     const isAppend = message?.kind === 'append';

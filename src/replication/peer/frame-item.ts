@@ -4,8 +4,8 @@
  *   hello, hello-reply     first on a connection, each way
  *   message                of a group, with its batches or snapshot chunk attached
  *   request, response      calls between nodes; the response travels on the responder's own connection
- *   post                   a one-way message of the queue relay (feature level 2)
- *   part                   some bytes of a frame that waited for a full link (to peers that support level 7)
+ *   post                   a one-way message of the queue relay
+ *   part                   some bytes of a frame that waited for a full link
  *   identity               the sender's cluster id or emptiness changed
  */
 import { directoryId, groupId, incarnation, nodeId, offset, term } from '../../../raft/index.ts';

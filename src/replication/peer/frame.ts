@@ -50,7 +50,7 @@ export class FrameBuilder {
   #attachmentBytes = 0;
   #items = 0;
 
-  /** @param isFixed needs feature level 6 */
+  /** @param isFixed false in handshakes, in embedded logs, and below the floor */
   constructor(isFixed = false) {
     this.#writer = isFixed ? ByteWriter.create() : protobuf.Writer.create().fixed32(0).fixed32(0);
     if (this.#writer instanceof ByteWriter) this.#writer.extend(HEADER_AT + 1).setUint8(HEADER_AT, FIXED_LAYOUT);

@@ -3,7 +3,6 @@
  * still dial it. The first one that it accepted would make it a member for good.
  */
 import type { NodeId } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { Hello } from './frame-item.ts';
@@ -25,8 +24,6 @@ export class Introductions {
     if (sameEndpoint(endpoint, expected) || sameEndpoint(registered?.peer, advertised)) return null;
     for (const { incarnation, clusterId } of this.#reached.values())
       if (incarnation === sender.incarnation || (clusterId !== null && clusterId === sender.clusterId)) return null;
-    // These releases do not say whom they have registered.
-    if (sender.clusterId !== null && sender.software.maxLevel < FeatureLevel.V6) return null;
     const own = `node ${hello.addressed} at ${formatAddress(advertised)}`;
     return {
       refusal: 'unknown-caller',

@@ -152,7 +152,7 @@ export class LinkWindow {
   }
 
   /**
-   * @param readAt by the peer's clock. A node before 0.7.0 does not tell it; pass `now`.
+   * @param readAt by the peer's clock. If the peer does not tell it, pass `now`.
    * @param isFull data is waiting for the window
    */
   onAnswer(id: number, readAt: number, now: number, isFull: boolean): void {

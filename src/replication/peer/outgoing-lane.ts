@@ -10,7 +10,7 @@
  */
 import { assert } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../../platform/feature-level/index.ts';
 import type { Connection } from '../../platform/ports/index.ts';
 import { eventTime } from '../../../storage/index.ts';
 import type { Clock } from '../../../storage/index.ts';
@@ -101,7 +101,7 @@ export class OutgoingLane {
   /** As `push`, for an item whose place is certain. */
   add(item: FrameItem, attachment: readonly Uint8Array[], bytes: number, owner?: AttachmentOwner): void {
     if (this.#frame !== null && this.#frame.bytes + bytes > this.#options.frameBytesTarget) this.seal();
-    this.#frame ??= new FrameBuilder(this.#options.featureLevel() >= FeatureLevel.V6);
+    this.#frame ??= new FrameBuilder(this.#options.featureLevel() >= FLOOR_LEVEL);
     this.#frame.add(item, attachment);
     this.#added(owner);
   }

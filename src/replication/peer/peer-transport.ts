@@ -162,7 +162,7 @@ export interface PeerTransport {
     owner?: AttachmentOwner,
   ): boolean;
   /**
-   * Queues a one-way message on the data lane, where it cannot delay metadata; only from feature level 2. False: it is dropped,
+   * Queues a one-way message on the data lane, where it cannot delay metadata. False: it is dropped,
    * because the peer is not connected or has no `room`. Otherwise it arrives in the order of its channel, unless `onDisconnected` follows.
    */
   post(to: NodeId, body: Uint8Array, channel?: number): boolean;

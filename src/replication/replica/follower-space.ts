@@ -3,9 +3,6 @@
  *
  * It takes decisions down to the floor, and leaves payload to the other replicas. But if they cannot commit without it, it takes
  * what it lacks of the leader's log, because a purge would wait behind that for ever. The leader adds no more payload meanwhile.
- *
- * Release 0.5.0 lacks this rule. A purge cannot commit on full disks if a replica that it needs, or the controller, runs that
- * release.
  */
 import type { Append } from '../../../raft/index.ts';
 import { isControlBatch } from '../../../storage/batch/index.ts';

@@ -16,7 +16,7 @@ export type Item =
   /** From the server. */
   | { readonly kind: 'end'; readonly stream: number; readonly result: StreamResult };
 
-/** A piece of the encoding of a large item. It is alone in its envelope. Needs feature level 3. */
+/** A piece of the encoding of a large item. It is alone in its envelope. */
 export interface Fragment {
   readonly kind: 'fragment';
   readonly bytes: Uint8Array;
@@ -34,7 +34,7 @@ export interface EnvelopeHeader {
   /** Chosen by the caller, and unique for its node. */
   readonly session: string;
   readonly sequence: number;
-  /** Of the session for transfers, which only nodes from 0.7.0 have. */
+  /** Of the session for transfers. */
   readonly isCopy?: true;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The names and constants of the most frequent stream items. From feature level 6, an envelope refers to them by index.
- * The list is part of that level's wire format: a different one needs a new level.
+ * The names and constants of the most frequent stream items. An envelope refers to them by index.
+ * The list is part of the wire format: a different one needs a new feature level.
  */
 export const KNOWN_STRINGS: readonly string[] = [
   'from session sequence caller leader kind stream method target body result open data end ok value topicId partition',

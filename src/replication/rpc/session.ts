@@ -8,7 +8,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../../platform/feature-level/index.ts';
 import { COPY_CHANNEL, DEFAULT_PEER_LIMITS } from '../peer/index.ts';
 import type { PeerTransport } from '../peer/index.ts';
 import { Phase } from './end-of-turn.ts';
@@ -38,8 +38,6 @@ export interface SessionContext {
   readonly largeItemBytes: number;
   /** Receives the envelopes for the own node, which are not encoded. */
   readonly loopback: (header: EnvelopeHeader, items: readonly WireItem[]) => void;
-  /** Whether every node can assemble fragments. */
-  readonly mayFragment: () => boolean;
   readonly onBroken: (session: Session) => void;
 }
 
@@ -181,16 +179,17 @@ export class Session {
 
   /** The outbox and the fragments of large responses alternate. Null: the first item has left the outbox instead. */
   #nextEnvelope(room: number): Uint8Array | null {
-    const { featureLevel } = this.#context.transport;
-    // A transfer's ping must follow its response. Before level 7, transfers may share this session.
-    const takesTurns = this.role === 'leader' && !this.#context.isCopy && featureLevel >= FeatureLevel.V7;
+    // False in embedded logs, which have no level.
+    const isAtFloor = this.#context.transport.featureLevel >= FLOOR_LEVEL;
+    // A transfer's ping must follow its response. Below the floor, transfers may share this session.
+    const takesTurns = this.role === 'leader' && !this.#context.isCopy && isAtFloor;
     const bytesMax = takesTurns ? Math.min(room, ENVELOPE_BYTES) : ENVELOPE_BYTES;
     const fragment = this.#wasFragmentLast && this.#outbox.length > 0 ? null : (this.#turns?.next(bytesMax) ?? null);
     this.#wasFragmentLast = fragment !== null;
     const items = fragment === null ? this.#outbox : [fragment];
     const itemBytesMax = takesTurns && fragment === null ? Math.min(room, this.#context.largeItemBytes) : Infinity;
     for (let countMax = items[0]?.kind === 'fragment' ? 1 : Infinity; ;) {
-      const writer = new ValueWriter(featureLevel >= FeatureLevel.V6);
+      const writer = new ValueWriter(isAtFloor);
       writer.write(headerOf(this.#context, this.role, this.id, this.#sent));
       let count = 0;
       let lastFrom: number;
@@ -230,12 +229,6 @@ export class Session {
   #replaceOversized(): void {
     const item = this.#outbox.shift() as Item;
     const bytes = encodeValue(item);
-    if (!this.#context.mayFragment()) {
-      this.#outbox = this.#outbox.filter((other) => other.kind === 'fragment' || other.stream !== item.stream);
-      const remedy = "connect to the partition's leader, or run `flotilla cluster upgrade`";
-      const message = `a message of ${bytes.length} bytes cannot be relayed below feature level 3: ${remedy}`;
-      return this.fail(item.stream, rpcError('too-large', message));
-    }
     const count = Math.ceil(bytes.length / ENVELOPE_BYTES);
     const fragments = Array.from({ length: count }, (_, index): Fragment => {
       const start = index * ENVELOPE_BYTES;

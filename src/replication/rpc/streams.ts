@@ -6,7 +6,6 @@
  */
 import { AssertionError, millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { LogSink, Ports } from '../../platform/ports/index.ts';
 import type { PeerIdentity, PeerTransport } from '../peer/index.ts';
@@ -32,8 +31,6 @@ export interface RpcOptions {
   readonly self: Pick<PeerIdentity, 'node' | 'incarnation'>;
   readonly ports: Pick<Ports, 'clock' | 'log'>;
   readonly transport: PeerTransport;
-  /** Whether the cluster is at feature level 3 or higher. */
-  readonly mayFragment: () => boolean;
   /** Added to the timeouts of methods and of calls on streams: see `linkAllowance`. Default: 0. */
   readonly allowanceMs?: number;
   /** See `SessionContext`. Default: no limit. */
@@ -72,7 +69,7 @@ export class Streams {
 
   /** @param main set for the instance that carries its transfers */
   constructor(options: RpcOptions, main?: Streams) {
-    const { self, ports, transport, mayFragment } = options;
+    const { self, ports, transport } = options;
     this.#options = options;
     this.allowanceMs = options.allowanceMs ?? 0;
     this.#log = limitedLog(ports.log, ports.clock);
@@ -82,7 +79,6 @@ export class Streams {
     this.#context = {
       self: self.node,
       transport,
-      mayFragment,
       turn: this.turn,
       isCopy: main !== undefined,
       largeItemBytes: options.largeItemBytes ?? Infinity,
@@ -165,8 +161,7 @@ export class Streams {
   ): Promise<End | StreamError> {
     const timeoutMs = nearbyMs + this.allowanceMs;
     const { ports, transport } = this.#options;
-    if (this.#copies !== null && (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FeatureLevel.V7)
-      return this.#copies.transfer(node, method, request, nearbyMs);
+    if (this.#copies !== null) return this.#copies.transfer(node, method, request, nearbyMs);
     const half = millis(timeoutMs / 2);
     return new Promise((resolve) => {
       let ping: CallerStream<never> | null = null;

@@ -23,7 +23,7 @@ export class ValueWriter {
   readonly #known: ReadonlyMap<string, number>;
   readonly #strings = new Map<string, number>();
 
-  /** @param usesKnown needs feature level 6 */
+  /** @param usesKnown false in embedded logs, and below the floor */
   constructor(usesKnown = false) {
     this.#known = usesKnown ? KNOWN_INDEXES : NO_INDEXES;
     if (usesKnown) this.#writer.varint(USES_KNOWN);

@@ -15,8 +15,7 @@ import type { Estimate, OffsetRange, Reading } from './agreement.ts';
 
 export interface ClockReport {
   readonly machine: number;
-  /** Absent from older releases. */
-  readonly rack?: string | null;
+  readonly rack: string | null;
   /** The machine's own clock. */
   readonly clock: number;
   /** The cluster time. Null until the node has agreed on one. */
@@ -29,14 +28,12 @@ export interface ClockPeers {
   /** Nodes with the same machine id share a clock. */
   readonly machine: number;
   readonly rack?: string | null;
-  /** The registered racks, if each counts as one clock. Null: machines count. */
-  readonly racks?: () => ReadonlyMap<NodeId, { readonly rack: string | null }> | null;
+  /** Whether each rack counts as one clock. Otherwise machines do. */
+  readonly countsRacks?: () => boolean;
   /** Whether this machine is known to be the only one. */
   readonly isSole: () => boolean;
   /** A time that the cluster recorded before this start. It decides between two clocks if nothing else does. */
   readonly recordedTime?: () => number;
-  /** Reads the clock of a peer whose release has no cluster time. */
-  readonly readOlderPeer?: (node: NodeId) => Promise<ClockReport | null>;
 }
 
 /** The request says whether the caller's clock has just stepped. */
@@ -71,8 +68,6 @@ export class ClusterClock implements Clock {
   readonly utilization?: () => number;
   /** For each connected peer, its clock minus the cluster time; null until it has answered. */
   readonly #skews = new Map<NodeId, number | null>();
-  /** Peers whose release cannot report its clock, so waiting for them gains nothing. */
-  readonly #unreadable = new Set<NodeId>();
   #peers: ClockPeers | null = null;
   #estimate: Estimate = { correction: 0, isAgreed: false };
   /** The machine's clock minus the monotonic clock at the last check. */
@@ -118,8 +113,7 @@ export class ClusterClock implements Clock {
 
   /** True while a starting node waits for its peers' clocks. It should take no leadership yet. */
   get isProvisional(): boolean {
-    if (this.#isAgreed() || this.local.now() >= this.#waitUntil) return false;
-    return this.#skews.size === 0 || [...this.#skews.keys()].some((node) => !this.#unreadable.has(node));
+    return !this.#isAgreed() && this.local.now() < this.#waitUntil;
   }
 
   settling(): Promise<void> | null {
@@ -164,7 +158,6 @@ export class ClusterClock implements Clock {
 
   onConnected(node: NodeId): void {
     this.#skews.set(node, null);
-    this.#unreadable.delete(node);
     this.#roundDueAt = 0;
     if (!this.#estimate.isAgreed) void this.#poll();
   }
@@ -261,12 +254,9 @@ export class ClusterClock implements Clock {
     else if (this.#unsettled !== null) this.#pollAfter(STEP_RETRY);
   }
 
-  async #sample({ rpc, readOlderPeer }: ClockPeers, node: NodeId, hasStepped: boolean): Promise<Sample | null> {
+  async #sample({ rpc }: ClockPeers, node: NodeId, hasStepped: boolean): Promise<Sample | null> {
     const sentAt = this.local.now();
-    const result = await rpc.call(node, READ_CLOCK, hasStepped);
-    const isOlder = result.kind === 'error' && result.code === 'unsupported';
-    if (isOlder && readOlderPeer === undefined) this.#unreadable.add(node);
-    const report = isOlder ? await readOlderPeer?.(node) : result.value;
+    const { value: report } = await rpc.call(node, READ_CLOCK, hasStepped);
     if (report == null || ![report.machine, report.clock, report.agreed ?? 0].every(Number.isFinite)) return null;
     return { node, report, sentAt, receivedAt: this.local.now() };
   }
@@ -274,10 +264,9 @@ export class ClusterClock implements Clock {
   #agree(peers: ClockPeers, samples: readonly Sample[], asked: number): void {
     const { machine, rack = null, isSole, recordedTime, log } = peers;
     this.#checkForStep();
-    const racks = peers.racks?.() ?? null;
-    const self = { machine, rack: racks && rack };
-    const rackOf = ({ node, report }: Sample): string | null => racks && (report.rack ?? racks.get(node)?.rack ?? null);
-    const readings = samples.map((sample) => readingOf(sample, rackOf(sample), this.#anchor));
+    const countsRacks = peers.countsRacks?.() === true;
+    const self = { machine, rack: countsRacks ? rack : null };
+    const readings = samples.map((sample) => readingOf(sample, countsRacks, this.#anchor));
     const floor = (recordedTime?.() ?? 0) - this.local.wallNow();
     this.#estimate = isSole() ? OWN_CLOCK : nextEstimate(this.#estimate, self, readings, floor);
     // Readings from before a step say nothing about it.
@@ -297,10 +286,11 @@ export class ClusterClock implements Clock {
 
 function readingOf(
   { node, report, sentAt, receivedAt }: Sample,
-  rack: string | null,
+  countsRacks: boolean,
   anchor: number,
 ): Reading & { readonly node: NodeId } {
   const rangeOf = (time: number): OffsetRange => ({ low: time - anchor - receivedAt, high: time - anchor - sentAt });
   const { machine, clock, agreed } = report;
+  const rack = countsRacks ? (report.rack ?? null) : null;
   return { node, machine, rack, clock: rangeOf(clock), agreed: agreed == null ? null : rangeOf(agreed) };
 }

@@ -2,17 +2,17 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { TestCluster } from '../../../chaos/testing.ts';
-import { RemotingClient } from '../../../chaos/wire/index.ts';
 import { AdminClient, ClientError, GroupMembership } from '../../../src/client/index.ts';
 import { API_TABLE } from '../../../src/kafka-wire/index.ts';
 import { MirrorRig, Side } from '../../mirror/mirror-rig.ts';
 import { Backup } from '../../rigs/restore-rig.ts';
+import { recordUpgradeTime } from '../../rigs/upgrade-time.ts';
 
 const GROUPS = ['rocket', 'classic', 'modern', 'epoch', 'noted', 'late'];
 
-const shape = (level: number, protocol = 'rocketmq') => ({
+const shape = (protocol = 'rocketmq') => ({
   nodes: 1,
-  settings: [`feature.level.initial=${level}`, `protocols=${protocol}`, 'offsets.topic.num.partitions=1'],
+  settings: [`protocols=${protocol}`, 'offsets.topic.num.partitions=1'],
 });
 
 function commit({ cluster, client }: Side, groupId: string, committedLeaderEpoch = -1): Promise<unknown> {
@@ -32,14 +32,13 @@ async function sideOf(cluster: SimCluster): Promise<Side> {
   return new Side(cluster, cluster.client('operator'));
 }
 
-async function start(target = shape(5), protocols = 'rocketmq'): Promise<MirrorRig> {
-  const source = await sideOf(new SimCluster({ seed: 1, ...shape(4, protocols) }));
+async function start(target = shape(), protocols = 'rocketmq'): Promise<MirrorRig> {
+  const source = await sideOf(new SimCluster({ seed: 1, ...shape(protocols) }));
   const rig = new MirrorRig(source, await sideOf(source.cluster.neighbor('target', target)));
   await source.topic('t');
   await source.write('t', ['a', 'b']);
   await source.commit('noted', 't', 1);
-  const rocket = await rig.wait(RemotingClient.connect(source.cluster.clientPorts().network, 'node1', 9876));
-  await rig.wait(rocket.call(15, { consumerGroup: 'rocket', topic: 't', queueId: 0, commitOffset: 1 }));
+  await commit(source, 'rocket');
   await joinAndLeave(source, 'classic');
   const member = { groupId: 'modern', memberId: 'm', rebalanceTimeoutMs: 1000, subscribedTopicNames: ['t'] };
   for (const memberEpoch of [0, -1]) {
@@ -48,6 +47,7 @@ async function start(target = shape(5), protocols = 'rocketmq'): Promise<MirrorR
   }
   for (const group of ['classic', 'modern']) await commit(source, group);
   await commit(source, 'epoch', 0);
+  await recordUpgradeTime(source.cluster);
   return rig;
 }
 
@@ -70,17 +70,9 @@ it.each(['restore', 'mirror'])('after a %s, only the RocketMQ group outlasts a w
   expect(await groupsOf(rig.target)).toEqual(['rocket']);
 });
 
-it.each(['restore', 'mirror'])('a %s marks nothing below level 5', async (kind) => {
-  const rig = await start(shape(4));
-  await COPIES[kind](rig);
-  expect(await rig.target.committed('rocket')).toEqual(['t@1 ']);
-});
-
 it('a restore keeps what the upgraded source would, though the target does not serve RocketMQ yet', async () => {
-  const rig = await start(shape(5, 'stomp'), 'all');
+  const rig = await start(shape('stomp'), 'all');
   const { cluster } = rig.source;
-  const upgrade = { kind: 'raise-feature-level', level: 5, validateOnly: false };
-  await rig.wait(cluster.node(1).node.commands().submit(upgrade, 5000));
   await new TestCluster(cluster).advanceTime('2h');
   await commit(rig.source, 'late');
   await COPIES.restore(rig);
@@ -103,7 +95,7 @@ it('a mirror does not rewrite a marked offset in every pass once Kafka consumers
 });
 
 it('a mirror keeps the RocketMQ group, though the target does not serve RocketMQ yet', async () => {
-  const rig = await start(shape(5, 'stomp'));
+  const rig = await start(shape('stomp'));
   await COPIES.mirror(rig);
   await new TestCluster(rig.target.cluster).advanceTime('8d');
   expect(await groupsOf(rig.target)).toEqual(['rocket']);
@@ -113,8 +105,8 @@ it.each([
   ['serves no RocketMQ', null, 't@1 '],
   ['hides its settings', 'CLUSTER_AUTHORIZATION_FAILED', 't@1 rocketmq'],
 ])('a mirror copies a bare offset from a source that %s', async (_, code, copied) => {
-  const source = await sideOf(new SimCluster({ seed: 1, ...shape(4, 'stomp') }));
-  const rig = new MirrorRig(source, await sideOf(source.cluster.neighbor('target', shape(5, 'stomp'))));
+  const source = await sideOf(new SimCluster({ seed: 1, ...shape('stomp') }));
+  const rig = new MirrorRig(source, await sideOf(source.cluster.neighbor('target', shape('stomp'))));
   await source.topic('t');
   await source.write('t', ['a', 'b']);
   await source.commit('noted', 't', 1);

@@ -66,13 +66,6 @@ it('waits for a node to place a topic on', async () => {
   await expect(cluster.wait(wide)).rejects.toMatchObject({ code: 'INVALID_REPLICATION_FACTOR' });
 });
 
-it('imports a quorum topic only from feature level 5', async () => {
-  const cluster = await start(1, ['feature.level.initial=4']);
-  const admin = new ImportAdmin(cluster.client('restore'), 'r');
-  const created = admin.create([{ name: 't', partitions: 1, configs: { replication: 'quorum' } }]);
-  await expect(cluster.wait(created)).rejects.toThrow('replication=quorum needs feature level 5');
-});
-
 it.each(['nothing', 'a power loss', 'late metadata'])(
   'gives a quorum topic its ISR as first voters, and survives %s',
   (fault) =>

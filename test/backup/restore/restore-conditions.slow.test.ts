@@ -91,17 +91,15 @@ it('restores users and definitions alone, without reading a log', () =>
     expect([await committedRecords(target, 't'), await offsetsOf(target, 'g')]).toEqual([['0:new'], []]);
   }));
 
-it.each([4, 5])('restores an ACL on a routing key only where every node enforces it: level %i', (level) =>
+it('restores an ACL on a routing key', () =>
   tell(ONE, async (stage) => {
     const deny = acl('read', 'topic', 'exchange:amq.topic:payroll', { permission: 'deny' });
     await stage.wait(sendMetadata(clientOf(stage), [[{ kind: 'acl-added', acl: deny }]]));
     const backup = await Backup.of(stage);
-    const target = await backup.replacement({ nodes: 1, settings: [`feature.level.initial=${level}`] });
-    const restored = backup.restore(target);
-    await (level === 5 ? restored : expect(restored).rejects.toThrow('below feature level 5'));
-    expect([...target.cluster.image().security.acls.values()]).toEqual(level === 5 ? [deny] : []);
-  }),
-);
+    const target = await backup.replacement({ nodes: 1 });
+    await backup.restore(target);
+    expect([...target.cluster.image().security.acls.values()]).toEqual([deny]);
+  }));
 
 it('backs up around a partition without a leader, and restores the rest', () =>
   tell({ ...ONE, nodes: 3 }, async (stage) => {
@@ -142,15 +140,14 @@ it('keeps the wanted replicas of a topic that is restored onto fewer nodes, unle
     await stage.topic('pinned', { assignments: [[3, 2]] });
     await stage.topic('any', { replicationFactor: null });
     const backup = await Backup.of(stage);
-    const placements = async (name: string, settings: string[], options = {}) => {
-      const target = await backup.replacement({ settings }, name);
+    const placements = async (name: string, options = {}) => {
+      const target = await backup.replacement({}, name);
       await backup.restore(target, options);
       return ['three', 'one', 'pinned', 'any'].map((topic) => target.cluster.image().topicsByName.get(topic).placement);
     };
     const [wanted, none] = [(wantedReplicas: number) => ({ wantedReplicas, pinned: [] }), Array(4).fill(undefined)];
-    expect(await placements('small', [])).toEqual([wanted(3), undefined, wanted(2), { ...wanted(3), isDefault: true }]);
-    expect(await placements('chosen', [], { replicationFactor: 1 })).toEqual(none);
-    expect(await placements('older', ['feature.level.initial=5'])).toEqual(none);
+    expect(await placements('small')).toEqual([wanted(3), undefined, wanted(2), { ...wanted(3), isDefault: true }]);
+    expect(await placements('chosen', { replicationFactor: 1 })).toEqual(none);
   }));
 
 it('leaves nothing lowered once a cluster that was restored onto one node has grown', () =>
@@ -171,10 +168,6 @@ it('leaves nothing lowered once a cluster that was restored onto one node has gr
     await target.topic('new', { replicationFactor: null });
     expect(cluster.record('new', 0).replicas).toHaveLength(4);
     expect(cluster.replica(1, 'old', 0).settings.minInsyncReplicas).toBe(3);
-
-    const older = await backup.replacement({ settings: ['feature.level.initial=6'] }, 'older');
-    await backup.restore(older);
-    expect(older.cluster.image().clusterConfigs).toEqual(new Map());
   }));
 
 it('keeps pinned partitions on their nodes where it can, and the settings of Autopilot', () =>
@@ -206,5 +199,4 @@ it('keeps pinned partitions on their nodes where it can, and the settings of Aut
     const warnings = [expect.stringContaining('no longer pinned')];
     expect(await restored('same', 3)).toEqual({ pins: { 0: [3], 1: [2], 2: [3] }, configs, warnings: [] });
     expect(await restored('small', 2)).toEqual({ pins: { 1: [2] }, configs, warnings });
-    expect(await restored('older', 3, ['feature.level.initial=5'])).toMatchObject({ pins: {}, warnings });
   }));

@@ -101,8 +101,7 @@ it('restores records, offsets and share state into a smaller cluster, and decide
     const backup = await Backup.of(stage);
     const { nextProducerId } = stage.cluster.image();
 
-    const target = await backup.replacement({ ...ONE, settings: [...ONE.settings, 'feature.level.initial=4'] });
-    await expect(backup.restore(target)).rejects.toThrow('cannot be restored below feature level 5: raft');
+    const target = await backup.replacement(ONE);
     const report = await backup.restore(target, { configs: new Map([['replication', 'isr']]) });
     expect(target.cluster.image().topicsByName.get('emptied').configs.has('replication')).toBe(false);
     expect(report.warnings).toEqual([
@@ -732,9 +731,6 @@ it('restores schemas under their ids, unless one of them means something else in
     await register(stage, 7, '"string"');
     const backup = await Backup.of(stage);
     const [used, empty] = [await backup.replacement(ONE, 'used'), await backup.replacement(ONE)];
-    await expect(
-      backup.restore(await backup.replacement({ settings: ['feature.level.initial=2'] }, 'old')),
-    ).rejects.toThrow('feature level 3');
     await register(used, 7, '"int"');
     await expect(backup.restore(used)).rejects.toThrow('schema id 7 belongs to a different schema');
     expect(topicsOf(used)).toEqual([]);

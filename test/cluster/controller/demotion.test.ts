@@ -7,11 +7,10 @@ import { Scene } from './scene.ts';
 
 /** A name stands for a machine of its own in that rack. */
 function cluster(machines: readonly (number | string)[] = [1, 2, 3]): Scene {
-  const scene = new Scene({ featureLevel: 4 });
+  const scene = new Scene();
   for (const [index, machine] of machines.entries()) {
     const node = index + 1;
     scene.register(node, `life-${node}`, [], {
-      levels: { minLevel: 1, maxLevel: 4 },
       ...(typeof machine === 'string' ? { rack: machine } : machine !== node && { machine }),
     });
     scene.heartbeat(node);

@@ -22,7 +22,7 @@ it.each([
   ['register-broker', { fenced: true }, { kind: 'broker-registered' }, []],
   ['broker-heartbeat', { fenced: false }, { kind: 'broker-unfenced' }, []],
 ])('%s of a broker with %j', (kind, broker, record, events) => {
-  const image = { ...emptyImage(), featureLevel: 5, brokers: new Map([[1, broker]]) };
+  const image = { ...emptyImage(), brokers: new Map([[1, broker]]) };
   const [, ...added] = withEvents(image, { kind }, [{ ...record, node: 1 }], 7);
   expect(added.map(({ event }) => event)).toMatchObject(events);
 });

@@ -5,10 +5,10 @@ import { PARTITION_GAPS_MAX } from '../../../src/cluster/metadata/index.ts';
 
 const gap = (base: number, end: number, term = 1) => ({ partition: 0, base, end, term, marker: null });
 
-function decide(change: object, featureLevel = 5) {
+function decide(change: object) {
   const topic = { partitions: [{ leaderTerm: 2 }], gaps: [gap(1, 2), gap(4, 9)] };
   const command = { kind: 'change-gaps', topicId: 't', partition: 0, leaderTerm: 2, logStart: 0, added: [], ...change };
-  const { records, answer } = decideGaps({ featureLevel, topicsById: new Map([['t', topic]]) }, command);
+  const { records, answer } = decideGaps({ topicsById: new Map([['t', topic]]) }, command);
   return answer.refusal?.reason ?? records[0]?.gaps;
 }
 
@@ -17,9 +17,9 @@ it('lets a newer gap replace a part of an older one, and forgets those below the
   expect(decide({ logStart: 1 })).toBeUndefined();
 });
 
-it('refuses an old level, a deposed leader, overlaps and too many gaps', () => {
+it('refuses a deposed leader, overlaps and too many gaps', () => {
   const many = Array.from({ length: PARTITION_GAPS_MAX }, (_, at) => gap(10 + at, 11 + at));
-  expect([decide({}, 4), decide({ leaderTerm: 1 })]).toEqual(['unsupported-feature-level', 'stale-version']);
+  expect(decide({ leaderTerm: 1 })).toBe('stale-version');
   for (const added of [[gap(1, 3), gap(2, 4)], [gap(0, 2 ** 31)], many])
     expect(decide({ added })).toBe('invalid-request');
 });

@@ -5,15 +5,15 @@ import { directoryId } from '../../../raft/index.ts';
 import { decodeImage, encodeImage } from '../../../src/cluster/metadata/index.ts';
 import { Scene } from './scene.ts';
 
-function scene(level = 6, min = 2) {
-  const world = new Scene({ featureLevel: level });
+function scene(min = 2) {
+  const world = new Scene();
   let lives = 0;
   const restart = (node, log, change = {}) => {
     const topic = world.image.topicsByName.get('t');
     const found =
       topic && log ? [{ topicId: topic.id, partition: 0, lastTerm: 1, lossy: false, failed: false, ...log }] : [];
     lives += 1;
-    world.register(node, `life-${lives}`, found, { levels: { minLevel: 1, maxLevel: 6 }, ...change });
+    world.register(node, `life-${lives}`, found, change);
     world.heartbeat(node);
   };
   for (const node of [1, 2, 3]) restart(node);
@@ -30,20 +30,20 @@ const FAILED = { lastTerm: 0, end: 0, lossy: true, failed: true };
 const afterPowerLoss = (end) => ({ end, lossy: true });
 
 /** Node 3 has restarted with an old log, and nodes 1 and 2 are down. */
-function withStale(level = 6) {
-  const made = scene(level);
+function withStale() {
+  const made = scene();
   made.world.fence(3, 1, 2);
   made.restart(3, { end: 50 });
   return made;
 }
 
-describe.each([5, 6])('at level %i, a stale replica', (level) => {
+describe('a stale replica', () => {
   it.each([
     ['two failed logs', ({ restart }) => restart(2, FAILED)],
     ['a failed log and an empty disk', ({ wipe }) => wipe(2)],
     ['a failed log and an empty one', ({ restart }) => restart(2, { lastTerm: 0, ...afterPowerLoss(0) })],
   ])('waits beside %s, until an operator elects it', (_, second) => {
-    const made = withStale(level);
+    const made = withStale();
     made.restart(1, FAILED);
     second(made);
     expect(made.leaderAfterWait()).toBe(null);
@@ -51,16 +51,13 @@ describe.each([5, 6])('at level %i, a stale replica', (level) => {
     expect(made.world.partition('t').leader).toBe(3);
   });
 
-  it('still waits after an upgrade', () => {
-    const { world, restart, leaderAfterWait } = withStale(level);
+  it('still waits after further restarts', () => {
+    const { world, restart, leaderAfterWait } = withStale();
     for (const node of [1, 2]) restart(node, FAILED);
-    world.run({ kind: 'raise-feature-level', level: 6, validateOnly: false });
     for (const node of [1, 2]) restart(node, FAILED);
     expect(leaderAfterWait()).toBe(null);
   });
-});
 
-describe('at level 6, a stale replica', () => {
   it('waits for a longer log that has gone again', () => {
     const { world, restart, wipe, leaderAfterWait } = withStale();
     restart(1, afterPowerLoss(380));
@@ -79,7 +76,7 @@ describe('at level 6, a stale replica', () => {
   });
 
   it('waits for an absent replica if the eligible disks are empty', () => {
-    const { world, wipe, leaderAfterWait } = scene(6, 1);
+    const { world, wipe, leaderAfterWait } = scene(1);
     world.fence(2, 3);
     wipe(1);
     expect(leaderAfterWait()).toBe(null);
@@ -87,8 +84,8 @@ describe('at level 6, a stale replica', () => {
 });
 
 describe('a replica that was eligible until the power failed', () => {
-  it.each([5, 6])('leads beside a failed log (level %i)', (level) => {
-    const { world, restart } = withStale(level);
+  it('leads beside a failed log', () => {
+    const { world, restart } = withStale();
     restart(1, FAILED);
     restart(2, afterPowerLoss(370));
     expect(world.partition('t').leader).toBe(2);
@@ -138,8 +135,8 @@ describe('a replica that was eligible until the power failed', () => {
   });
 });
 
-it.each([5, 6])('a sole replica leads with an empty disk (level %i)', (level) => {
-  const { world, wipe } = scene(level);
+it('a sole replica leads with an empty disk', () => {
+  const { world, wipe } = scene();
   world.topic('sole', [1], { flush: 'os' });
   wipe(1);
   expect(world.partition('sole').leader).toBe(1);

@@ -143,9 +143,3 @@ it('Autopilot spreads the leaders of a topic that was created under a preference
   await prefer(stage, null);
   await settle(stage.cluster, 'even leaders', () => leadersOf(stage, 't').join('') === '11223344');
 });
-
-it('needs feature level 7', () =>
-  tell({ nodes: 1, settings: ['feature.level.initial=6'] }, async (stage) => {
-    await expect(prefer(stage, 'a')).rejects.toThrow('needs feature level 7');
-    await expect(stage.topic('t', { configs: { [KEY]: 'a' } })).rejects.toThrow('needs feature level 7');
-  }));

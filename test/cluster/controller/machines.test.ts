@@ -9,11 +9,10 @@ import {
 } from '../../../src/cluster/metadata/index.ts';
 import { newTopic, registration, Scene } from './scene.ts';
 
-const levels = { minLevel: 1, maxLevel: 3 };
-const onMachine = (node) => ({ levels, ...(node > 10 && { machine: node % 10 }) });
+const onMachine = (node) => (node > 10 ? { machine: node % 10 } : {});
 
 function cluster(nodes = [1, 2, 3, 11, 12, 13], options = {}) {
-  const scene = new Scene({ featureLevel: 3, ...options });
+  const scene = new Scene(options);
   for (const node of nodes) {
     scene.register(node, `life-${node}`, [], onMachine(node));
     scene.heartbeat(node);
@@ -38,20 +37,16 @@ const voting = (scene, nodes) =>
 describe('registration', () => {
   it('keeps the machine in snapshots, also machine 0', () => {
     const scene = cluster([1, 11]);
-    scene.register(1000, 'a', [], { levels, machine: 0 });
+    scene.register(1000, 'a', [], { machine: 0 });
     const { image } = decodeImage(encodeImage(scene.image));
     expect([1, 11, 1000].map((node) => machineOf(image, node))).toEqual([1, 1, 0]);
-  });
-
-  it('refuses a worker below feature level 3', () => {
-    expect(new Scene().run(registration(11, 'a', onMachine(11))).refusal.message).toContain('needs feature level 3');
   });
 
   it('never gives the id of a dead node to another machine', () => {
     const scene = cluster();
     scene.fence(11, 2);
-    expect(scene.run(registration(11, 'b', { levels })).refusal.message).toContain('belongs to machine 1');
-    expect(scene.run(registration(2, 'b', { levels, machine: 1 })).refusal.message).toContain('belongs to machine 2');
+    expect(scene.run(registration(11, 'b')).refusal.message).toContain('belongs to machine 1');
+    expect(scene.run(registration(2, 'b', { machine: 1 })).refusal.message).toContain('belongs to machine 2');
   });
 
   it('refuses a worker whose id already has a vote or a replica beside another of its machine', () => {
@@ -59,7 +54,7 @@ describe('registration', () => {
     scene.topic('t', [1, 2, 3]);
     scene.fence(3);
     scene.run({ kind: 'unregister-broker', node: 3 });
-    expect(scene.run(registration(3, 'b', { levels, machine: 1 })).refusal.message).toContain('node 1 also hosts t-0');
+    expect(scene.run(registration(3, 'b', { machine: 1 })).refusal.message).toContain('node 1 also hosts t-0');
     voting(scene, [1, 11]);
     expect(scene.run(registration(11, 'b', onMachine(11))).refusal.message).toContain('node 1 is a voter too');
   });

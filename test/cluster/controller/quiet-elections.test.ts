@@ -4,14 +4,14 @@ import { decodeImage, encodeImage } from '../../../src/cluster/metadata/index.ts
 import { Scene } from './scene.ts';
 
 /** Node 1 led term 1, node 2 led term 2 for a moment, and node 3 leads term 3 with node 1 in its ISR. */
-function history(level, configs = {}) {
-  const scene = new Scene({ featureLevel: level });
+function history(configs = {}) {
+  const scene = new Scene();
   let lives = 0;
   const restart = (node, log) => {
     const topicId = scene.image.topicsByName.get('t')?.id;
     const found = log === undefined ? [] : [{ topicId, partition: 0, lossy: false, failed: false, ...log }];
     lives += 1;
-    scene.register(node, `life-${lives}`, found, { levels: { minLevel: 1, maxLevel: 7 } });
+    scene.register(node, `life-${lives}`, found);
     scene.heartbeat(node);
   };
   for (const node of [1, 2, 3]) restart(node);
@@ -36,9 +36,9 @@ const LED = { lastTerm: 3, end: 2, matchedTerm: 3 };
 const ledBriefly = (end) => ({ lastTerm: 2, end, matchedTerm: 2 });
 const ALONE = { 'min.insync.replicas': '1' };
 
-describe.each([6, 7])('at level %i', (level) => {
+describe('after a brief leadership', () => {
   it.each([1, 2, 9])('a brief leader with %i records does not beat an eligible replica', (end) => {
-    const { scene, restart, afterWait } = history(level);
+    const { scene, restart, afterWait } = history();
     scene.fence(1, 3);
     restart(1, FOLLOWED);
     restart(2, ledBriefly(end));
@@ -46,8 +46,8 @@ describe.each([6, 7])('at level %i', (level) => {
     expect(afterWait()).toEqual({ leader: 1, isUncompared: true });
   });
 
-  it.each(level === 7 ? [1, 9] : [1])('nor, with %i records, one that has lost power under flush=os', (end) => {
-    const { scene, restart, afterWait } = history(level, { flush: 'os' });
+  it.each([1, 9])('nor, with %i records, one that has lost power under flush=os', (end) => {
+    const { scene, restart, afterWait } = history({ flush: 'os' });
     scene.fence(1, 3);
     restart(2, { ...ledBriefly(end), lossy: true });
     restart(1, { ...FOLLOWED, lossy: true });
@@ -56,7 +56,7 @@ describe.each([6, 7])('at level %i', (level) => {
   });
 
   it.each([1, 2])('a whole log of term %i beats eligible ones that have lost power since', (lastTerm) => {
-    const { scene, restart, afterWait } = history(level, { flush: 'os' });
+    const { scene, restart, afterWait } = history({ flush: 'os' });
     scene.fence(1, 3);
     restart(2, { lastTerm, end: 100, matchedTerm: lastTerm });
     for (const node of [1, 3]) restart(node, { lastTerm: 1, end: 3, matchedTerm: 3, isShortened: true, lossy: true });
@@ -64,35 +64,35 @@ describe.each([6, 7])('at level %i', (level) => {
   });
 
   it('a longer log does not win by a report that later leaders may have truncated', () => {
-    const { scene, restart, afterWait } = history(level);
+    const { scene, restart, afterWait } = history();
     restart(2, { lastTerm: 1, end: 3, matchedTerm: 1 });
     scene.fence(1, 3);
     restart(1, FOLLOWED);
     expect(afterWait().leader).toBe(1);
   });
 
-  it('only level 7 confirms the eligible replica beside a brief leader', () => {
-    const { scene, restart, afterWait } = history(level, ALONE);
+  it('confirms the eligible replica beside a brief leader', () => {
+    const { scene, restart, afterWait } = history(ALONE);
     scene.fence(3, 1);
     restart(3, { lastTerm: 1, end: 2, matchedTerm: 3 });
     restart(2, ledBriefly(1));
     restart(1, FOLLOWED);
     expect(scene.partition('t').leader).toBe(1);
-    expect(afterWait().isUncompared).toBe(level === 6);
+    expect(afterWait().isUncompared).toBe(false);
   });
 
-  it('only level 7 stores the matched term', () => {
-    const { scene, restart } = history(level);
+  it('stores the matched term', () => {
+    const { scene, restart } = history();
     restart(2, { ...ledBriefly(1), isShortened: true });
-    const expected = level === 7 ? { ...ledBriefly(1), isShortened: true } : { lastTerm: 2, end: 1 };
+    const expected = { ...ledBriefly(1), isShortened: true };
     const { lossy } = decodeImage(encodeImage(scene.image)).image.topicsByName.get('t').partitions[0];
     expect(lossy).toEqual([{ node: 2, failed: false, ...expected }]);
   });
 });
 
-describe('at level 7, a disk that was rolled back to its time as a brief leader', () => {
+describe('a disk that was rolled back to its time as a brief leader', () => {
   it.each([1, 9])('loses with %i records to the other eligible replica', (end) => {
-    const { scene, restart, afterWait } = history(7);
+    const { scene, restart, afterWait } = history();
     scene.fence(1, 3);
     restart(3, ledBriefly(end));
     restart(1, FOLLOWED);
@@ -100,7 +100,7 @@ describe('at level 7, a disk that was rolled back to its time as a brief leader'
   });
 
   it.each([1, 9])('loses with %i records to a replica that is not eligible', (end) => {
-    const { scene, restart, afterWait } = history(7, ALONE);
+    const { scene, restart, afterWait } = history(ALONE);
     scene.fence(1, 3);
     restart(1, FOLLOWED);
     restart(2, { lastTerm: 1, end: 1, matchedTerm: 1 });
@@ -110,7 +110,7 @@ describe('at level 7, a disk that was rolled back to its time as a brief leader'
 });
 
 it('a brief leader does not win beside a ranked eligible log that has gone again', () => {
-  const { scene, restart, afterWait } = history(7, { flush: 'os' });
+  const { scene, restart, afterWait } = history({ flush: 'os' });
   scene.fence(1, 3);
   restart(1, { ...FOLLOWED, end: 5, lossy: true });
   scene.fence(1);
@@ -120,7 +120,7 @@ it('a brief leader does not win beside a ranked eligible log that has gone again
 });
 
 it('a log that has lost records does not win by its matched term', () => {
-  const { scene, restart, afterWait } = history(7);
+  const { scene, restart, afterWait } = history();
   scene.fence(1, 3);
   restart(3, LED);
   restart(2, { lastTerm: 1, end: 1, matchedTerm: 4, isShortened: true, lossy: true });

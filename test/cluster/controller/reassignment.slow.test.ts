@@ -5,7 +5,7 @@ import { listMoves } from '../../../src/cli/commands/placement.ts';
 import { Producer, ReassignmentAdmin } from '../../../src/client/index.ts';
 import { partitionVoters } from '../../../src/cluster/metadata/index.ts';
 import { segments, SMALL } from '../../rigs/damage.ts';
-import { commandLine, flip, isIntact, makeOlder, write } from '../../replication/repair/scrub-rig.ts';
+import { commandLine, flip, isIntact, write } from '../../replication/repair/scrub-rig.ts';
 import { tell } from '../../rigs/story.ts';
 
 const RATE = 'reassignment.throttled.rate';
@@ -308,14 +308,6 @@ describe.each(['isr', 'quorum'])('before it removes a %s replica, the controller
       for (const node of [1, 2]) flip(stage, node, 2);
       await move([2, 3]);
       expect([1, 2, 3].map((record) => isIntact(stage, 3, record))).toEqual([true, false, true]);
-    }));
-
-  it('is not held up by an older node, and logs that it was not verified', () =>
-    story({ nodes: 2, voters: 1 }, [1], async (stage, { move }) => {
-      makeOlder(stage, 2);
-      await move([2]);
-      expect(isIntact(stage, 2, 5)).toBe(true);
-      expect(stage.cluster.machine(1).log.lines.join('\n')).toMatch(/cannot be verified.*node 2 runs an older release/);
     }));
 });
 

@@ -45,8 +45,7 @@ it.each([
   expect(scene.image).toBe(image);
 });
 
-it('refuses at feature level 1, and a forbidden change of the replication factor', () => {
-  expect(sceneWith({}, { featureLevel: 1 }).run(request([4]))[0].refusal.reason).toBe('unsupported-feature-level');
+it('refuses a forbidden change of the replication factor', () => {
   expect(sceneWith().run(request([4], false))[0].refusal.reason).toBe('invalid-replication-factor');
 });
 

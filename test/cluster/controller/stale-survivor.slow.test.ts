@@ -7,11 +7,7 @@ import { fill, isr, segments, SMALL, stages, untilActive } from '../../rigs/dama
 import { commandLine } from '../../replication/repair/scrub-rig.ts';
 import { tell } from '../../rigs/story.ts';
 
-const atLevel = (level: number) => ({
-  nodes: 4,
-  voters: 1,
-  settings: [...SMALL.settings, `feature.level.initial=${level}`],
-});
+const CLUSTER = { nodes: 4, voters: 1, settings: SMALL.settings };
 
 /** Node 4 leaves the ISR, and the others write on. */
 async function leaveBehind(stage: Stage, replicas = [2, 3, 4]): Promise<number> {
@@ -44,8 +40,8 @@ async function failInSyncLogs(stage: Stage): Promise<void> {
   await cluster.run(40_000);
 }
 
-it.each([5, 6])('a stale replica is not elected beside the failed logs of the ISR (level %i)', (level) =>
-  tell(atLevel(level), async (stage) => {
+it('a stale replica is not elected beside the failed logs of the ISR', () =>
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     const end = await leaveBehind(stage);
     await failInSyncLogs(stage);
@@ -57,11 +53,10 @@ it.each([5, 6])('a stale replica is not elected beside the failed logs of the IS
     expect(outcome).toMatchObject({ accepted: { leader: 2, unasked: [], mayLackTail: true } });
     await untilActive(stage);
     expect(cluster.replica(4, 't', 0).logEnd).toBeGreaterThanOrEqual(end);
-  }),
-);
+  }));
 
 it('an in-sync replica that lost power is elected beside a failed one', () =>
-  tell(atLevel(6), async (stage) => {
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     const end = await leaveBehind(stage);
     for (const node of [2, 3]) cluster.powerLoss(node, 'lose-all');
@@ -72,7 +67,7 @@ it('an in-sync replica that lost power is elected beside a failed one', () =>
   }));
 
 it('other commands advise the recovery of a failed log, and no loss of it', () =>
-  tell(atLevel(6), async (stage) => {
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     await leaveBehind(stage);
     await failInSyncLogs(stage);
@@ -87,7 +82,7 @@ it('other commands advise the recovery of a failed log, and no loss of it', () =
   }));
 
 it('a recovery follows the leadership to the preferred replica', () =>
-  tell(atLevel(6), async (stage) => {
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     await leaveBehind(stage, [4, 2, 3]);
     await failInSyncLogs(stage);
@@ -108,7 +103,7 @@ it('a recovery follows the leadership to the preferred replica', () =>
   }));
 
 it('a recovery that cannot give up the holes still reports the possible loss of the tail', () =>
-  tell(atLevel(6), async (stage) => {
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     await leaveBehind(stage);
     await failInSyncLogs(stage);
@@ -122,7 +117,7 @@ it('a recovery that cannot give up the holes still reports the possible loss of 
   }));
 
 it('a recovery whose response is lost does not report that nothing was lost', () =>
-  tell(atLevel(6), async (stage) => {
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     await leaveBehind(stage);
     await failInSyncLogs(stage);

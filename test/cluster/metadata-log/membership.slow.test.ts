@@ -47,25 +47,6 @@ describe('a wiped voter', () => {
     });
   });
 
-  it('degrades the status at feature level 1, and votes after the upgrade', async () => {
-    await tell({ settings: ['feature.level.initial=1'] }, async ({ cluster, admin }) => {
-      await wipe(cluster, 3);
-      await cluster.untilReady();
-      await cluster.run(300);
-      expect(status(cluster)).toMatchObject({
-        verdict: 'degraded',
-        reasons: ['node 3 has no vote and gets it after `flotilla cluster upgrade`'],
-        membership: { toleratedFailures: 0, pendingVoters: [3] },
-      });
-      await expect(cluster.wait(admin.removeVoter(3))).rejects.toThrow('cluster upgrade');
-      await cluster.wait(
-        cluster.node(1).node.commands().submit({ kind: 'raise-feature-level', level: 2, validateOnly: false }, 5000),
-      );
-      await cluster.until(() => isRestored(cluster, 3), 5000, 'the vote');
-      expect(status(cluster)).toMatchObject({ verdict: 'healthy', membership: { toleratedFailures: 1 } });
-    });
-  });
-
   it('learns and keeps the current voters when the entries that name them are deleted', async () => {
     await tell({}, async (stage) => {
       const { cluster } = stage;

@@ -54,8 +54,8 @@ it('names only the patterns that match, whichever way a tool writes the name of 
   expect(new Set(found)).toEqual(new Set(forms.map((form) => form(1234))));
 });
 
-function filled(featureLevel, patternOf) {
-  const scene = new Scene({ voters: 1, featureLevel });
+function filled(patternOf) {
+  const scene = new Scene({ voters: 1 });
   const set = (n, pattern = patternOf(n)) => {
     const policy = { name: `p${n}`, pattern, applyTo: 'all', priority: 0, definition: { 'delivery-limit': n } };
     return scene.run({ kind: 'change-routing', change: { kind: 'set-policy', vhost: '/', policy } });
@@ -64,9 +64,8 @@ function filled(featureLevel, patternOf) {
   return { scene, set };
 }
 
-it('takes more than 256 policies if their patterns are plain, from feature level 3', () => {
-  expect(filled(2, (n) => `^q${n}$`).set(256).message).toContain('below feature level 3');
-  const { scene, set } = filled(3, (n) => `^q${n}-.*x`);
+it('takes more than 256 policies if their patterns are plain', () => {
+  const { scene, set } = filled((n) => `^q${n}-.*x`);
   expect(set(256).message).toContain('more than text, dots and anchors');
   expect(set(0, '^other.*').kind).toBe('done');
   expect(set(256, '^q256$').kind).toBe('done');

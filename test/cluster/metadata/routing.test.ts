@@ -112,12 +112,11 @@ it('a queue is led by the node that asks for it, and its name collides with no o
   }
 });
 
-it('nothing is written below feature level 2, or beyond the limit of the table', () => {
+it('nothing is written beyond the limit of the table', () => {
   const declare = {
     kind: 'change-routing',
     change: { kind: 'declare-exchange', exchange: { ...exchange, vhost: '/' } },
   };
-  expect(new Scene({ featureLevel: 1 }).run(declare)).toMatchObject({ code: 'unsupported' });
   const scene = new Scene();
   scene.image = { ...scene.image, routing: { ...scene.image.routing, bytes: 16 << 20 } };
   expect(scene.run(declare)).toMatchObject({ code: 'full' });

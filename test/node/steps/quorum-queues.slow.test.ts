@@ -1,7 +1,6 @@
 /** `default.queue.replication`, and what a quorum queue gains when one follower is far away. */
 import { expect, test } from 'vitest';
 import { AdminClient, openClient } from '../../../src/client/index.ts';
-import { queueConfigsAboveLevel } from '../../../src/cluster/metadata/index.ts';
 import { startRig } from './rig.ts';
 
 const KEY = 'default.queue.replication';
@@ -42,8 +41,4 @@ test('new queues take the default mode, and then confirm without a follower that
   expect(await confirmMs('q0')).toBeGreaterThan(40);
   await cluster.run(100);
   expect(await confirmMs('q1')).toBeLessThan(4);
-});
-
-test('an older controller would ignore the default, so it needs feature level 5', () => {
-  expect(queueConfigsAboveLevel(new Map([[KEY, 'quorum']]), 4)).toContain('needs feature level 5');
 });

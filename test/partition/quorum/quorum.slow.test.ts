@@ -108,15 +108,6 @@ describe('a topic with replication=quorum', () => {
       expect(transfers).toBe(1);
     }));
 
-  it('writes no in-sync list below feature level 5, and still shows no dead replica', () =>
-    tell({ settings: ['feature.level.initial=4'] }, async (stage) => {
-      await stage.topic('q', { ...QUORUM, assignments: [[1, 2, 3]] });
-      await stage.wait(stage.cluster.stop(3));
-      await stage.cluster.run(500);
-      expect(stage.cluster.record('q', 0).isr).toEqual([1, 2, 3]);
-      expect((await stage.wait(stage.admin.describeTopic('q'))).partitions[0].isr).toEqual([1, 2]);
-    }));
-
   it('loses nothing when its leader is stopped for a while', async () => {
     await tell({}, async (stage) => {
       const { cluster } = stage;

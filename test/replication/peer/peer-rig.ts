@@ -121,7 +121,7 @@ export class PeerRig {
         onCall: (from, item) => rpc.onCall(from, item),
       },
     );
-    const rpc = new Rpc({ self, ports, transport, mayFragment: () => true });
+    const rpc = new Rpc({ self, ports, transport });
     transport.setPeers(endpoints(options.peers ?? [1, 2, 3]));
     void transport.start();
     return { id: nodeId(node), machine, ports, transport, rpc, happened, attachments, parts, queued, life };

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../raft/index.ts';
+import { FLOOR_LEVEL } from '../../../src/platform/feature-level/index.ts';
 import { DEFAULT_PEER_LIMITS } from '../../../src/replication/peer/index.ts';
 import { hasFields } from '../../../src/replication/rpc/index.ts';
 import { encodeValue, ValueWriter } from '../../../src/replication/rpc/value-codec.ts';
@@ -170,8 +171,8 @@ describe('an item that no frame can hold', () => {
   const HUGE = Buffer.alloc(DEFAULT_PEER_LIMITS.frameBytesMax + 1, 'abc');
 
   /** Node 1 opens a stream that gets `small, huge, small`, one that gets `small`, and one with a huge request. */
-  async function exchange(mayFragment: boolean): Promise<unknown[][]> {
-    const { one, two, run } = wiredNodes(mayFragment);
+  async function exchange(): Promise<unknown[][]> {
+    const { one, two, run } = wiredNodes();
     two.streams.serve(METHOD, (request, stream) => {
       for (const body of request === 'huge' ? ['small', HUGE, 'small'] : ['small']) stream.send(body);
       return OK;
@@ -182,15 +183,11 @@ describe('an item that no frame can hold', () => {
   }
 
   it('travels in fragments', async () => {
-    expect(await exchange(true)).toEqual([
+    expect(await exchange()).toEqual([
       ['small', true, 'small', 'end'],
       ['small', 'end'],
       ['small', 'end'],
     ]);
-  });
-
-  it('ends only its own stream while older nodes may be present', async () => {
-    expect(await exchange(false)).toEqual([['small', 'too-large'], ['small', 'end'], ['too-large']]);
   });
 });
 
@@ -205,7 +202,11 @@ it('each stream keeps its order on a full link, whatever the sizes of its events
       const resumes = [];
       let rooms = null;
       const room = () => (rooms === null ? 600 : (rooms.shift() ?? 0));
-      const { one, two, run } = wiredNodes(true, { featureLevel: 7, room, onRoom: (resume) => resumes.push(resume) });
+      const { one, two, run } = wiredNodes({
+        featureLevel: FLOOR_LEVEL,
+        room,
+        onRoom: (resume) => resumes.push(resume),
+      });
       const servers = [];
       two.streams.serve(METHOD, (_request, stream) => (servers.push(stream), { onAbort: () => undefined }));
       const callers = [0, 1, 2, 3].map(() => open(one));

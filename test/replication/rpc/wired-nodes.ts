@@ -2,7 +2,7 @@
 import { DEFAULT_PEER_LIMITS } from '../../../src/replication/peer/index.ts';
 import { Rpc } from '../../../src/replication/rpc/index.ts';
 
-export function wiredNodes(mayFragment = true, link = {}) {
+export function wiredNodes(link = {}) {
   const posts: { from: number; to: number; body: Uint8Array }[] = [];
   const items = [];
   const logged: string[] = [];
@@ -35,7 +35,7 @@ export function wiredNodes(mayFragment = true, link = {}) {
       ...link,
     };
     const log = { log: (_level, message) => logged.push(message) };
-    return new Rpc({ self, ports: { clock, log }, transport, mayFragment: () => mayFragment });
+    return new Rpc({ self, ports: { clock, log }, transport });
   });
   const flush = (): void => [one, two].forEach(({ streams }) => streams.turn.run());
   /** Delivers until nothing is left. */

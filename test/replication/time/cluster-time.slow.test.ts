@@ -7,8 +7,6 @@ import { TestCluster } from '../../../chaos/testing.ts';
 import { openClient } from '../../../src/client/index.ts';
 import { API_TABLE } from '../../../src/kafka-wire/index.ts';
 import { NodeView } from '../../../src/protocols/http/index.ts';
-import { reportMethod } from '../../../src/replication/legacy-rpc/index.ts';
-import { defineMethod } from '../../../src/replication/rpc/index.ts';
 import { tell } from '../../rigs/story.ts';
 
 const DAY = 86_400_000;
@@ -102,20 +100,6 @@ describe.each([8 * DAY, -8 * DAY])('a clock that is wrong by %i ms', (skew) => {
     const cluster = await start({ nodes: 4, voters: 3 });
     for (const node of [1, 4]) setWrong(cluster, node);
     await keepsTime(cluster, 4, 2000);
-  });
-
-  it('is outvoted by nodes of an older release', async () => {
-    const cluster = await start();
-    cluster.kill(2);
-    for (const { node } of cluster.nodes()) {
-      node.rpc.serve(defineMethod('clock.read', { timeoutMs: 1 }), () => {
-        throw new Error('unknown method clock.read');
-      });
-      node.rpc.serve(reportMethod('clock', 1), () => node.options.ports.clock.local.wallNow());
-    }
-    setWrong(cluster, 2);
-    cluster.startDead();
-    await keepsTime(cluster, 3);
   });
 });
 

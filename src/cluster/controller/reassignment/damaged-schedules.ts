@@ -26,7 +26,7 @@ export async function damagedSchedules(
     nodes.map(async (node) => {
       const result = await rpc.call(node, DAMAGED_SCHEDULES, { topicId });
       if (result.kind === 'ok') return { node, ...result.value };
-      return { node, end: result.code === 'unsupported' ? 0 : null, names: [] };
+      return { node, end: null, names: [] };
     }),
   );
   return indexes.sort((left, right) => (right.end ?? 0) - (left.end ?? 0));

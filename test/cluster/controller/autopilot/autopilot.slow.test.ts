@@ -194,15 +194,11 @@ it('throttles its moves, cancels a repair whose node returns, and pins what an o
   });
 });
 
-it('stays off and healthy after an upgrade, until it is turned on', async () => {
-  await tell(on('balance', { voters: 1, settings: ['feature.level.initial=5'] }), async (stage) => {
+it('stays off and healthy until it is turned on', async () => {
+  await tell(on('off', { voters: 1 }), async (stage) => {
     const { cluster } = stage;
     const admin = new AdminClient(cluster.client('operator'));
     const turnOn = () => cluster.wait(admin.alterConfigs(CLUSTER, [{ key: 'autopilot', value: 'repair' }]));
-    await expect(turnOn()).rejects.toThrow('feature level 6');
-    await cluster.wait(
-      controllerOf(cluster).commands().submit({ kind: 'raise-feature-level', level: 6, validateOnly: false }, 5000),
-    );
     await cluster.run(4000);
     expect([autopilotMode(cluster.image()), votersOf(cluster), statusOf(cluster).verdict]).toEqual([
       'off',
