@@ -8,8 +8,8 @@ import { copyConfigs } from '../../src/mirror/engine/source-configs.ts';
 import { MirrorRig } from './mirror-rig.ts';
 
 /** The copy holds offsets 0 and 1, of two open transactions. Then the source ends the first and deletes up to `start`. */
-async function overtaken(start: number, settings: readonly string[] = []): Promise<MirrorRig> {
-  const rig = await MirrorRig.start({}, { nodes: 3, settings });
+async function overtaken(start: number): Promise<MirrorRig> {
+  const rig = await MirrorRig.start({}, { nodes: 3 });
   const { source, target } = rig;
   await source.topic('t');
   const [ended, lasting] = ['ended', 'lasting'].map(

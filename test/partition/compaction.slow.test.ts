@@ -219,7 +219,7 @@ describe('a compacted topic', () => {
       await churn();
       if (how === 'stopped') await cluster.wait(cluster.start(follower));
       else {
-        expect(cluster.image().brokers.get(follower).fenced).toBe(how === 'cut off and demoted');
+        expect(cluster.image().brokers.get(follower).fenced).toBe(true);
         cluster.heal();
       }
       await cluster.run(5000);

@@ -185,8 +185,8 @@ it('keeps pinned partitions on their nodes where it can, and the settings of Aut
       ),
     );
     const backup = await Backup.of(stage);
-    const restored = async (name: string, nodes: number, settings: string[] = []) => {
-      const [target, warnings] = [await backup.replacement({ nodes, settings }, name), []];
+    const restored = async (name: string, nodes: number) => {
+      const [target, warnings] = [await backup.replacement({ nodes }, name), []];
       await backup.restore(target, { onWarning: (text) => warnings.push(text) });
       const { topicsByName, clusterConfigs } = target.cluster.image();
       const { placement, partitions } = topicsByName.get('pinned');
