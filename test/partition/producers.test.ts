@@ -15,6 +15,7 @@ function replayed(rig: PartitionRig, node = 1): Uint8Array {
     const entry = producerEntryOf(bytes);
     if (entry !== null) state.apply(entry, 0);
   }
+  state.transactions.settle(rig.partition(node).highWatermark);
   return state.encode();
 }
 
@@ -259,8 +260,8 @@ describe('rebuild', () => {
         log.openReads();
         await rig.clock.advance(5);
         expect(producers.ready).toBe(true);
-        expect(Buffer.from(producers.state.encode()).toString()).toBe(Buffer.from(replayed(rig)).toString());
         expect(rig.partition().lastStableOffset()).toBe(stableEnd(rig));
+        expect(Buffer.from(producers.state.encode()).toString()).toBe(Buffer.from(replayed(rig)).toString());
       }),
       { numRuns: 60 },
     );

@@ -5,6 +5,7 @@ import type { Incarnation, Millis, NodeId, Offset } from '../../../raft/index.ts
 import { Controller } from '../../../src/cluster/controller/index.ts';
 import type { BrokerLife } from '../../../src/cluster/controller/index.ts';
 import type { LogSink } from '../../../src/platform/ports/index.ts';
+import { FLOOR_LEVEL } from '../../../src/platform/feature-level/index.ts';
 import { FakeMetadataLog } from './fake-metadata-log.ts';
 import { ManualClock } from './manual-clock.ts';
 import { newTopic, registration } from './scene.ts';
@@ -35,7 +36,7 @@ class Rig {
         random: seededRandom('rig'),
         sink: silent,
         contactOf: (node) => this.frames.get(node) ?? null,
-        versions: { foundingLevel: () => 2, members: () => [] },
+        versions: { foundingLevel: () => FLOOR_LEVEL, members: () => [] },
         suspectOf: (node) => this.suspects.get(node) ?? null,
         knownController: () => nodeId(2),
       },
@@ -104,7 +105,7 @@ describe('the controller', () => {
     await rig.clock.settle();
     expect(rig.log.committed[0]?.records).toEqual([
       { kind: 'cluster-created', clusterId: expect.stringMatching(/^[\w-]{22}$/) },
-      { kind: 'feature-level-set', level: 2 },
+      { kind: 'feature-level-set', level: FLOOR_LEVEL },
     ]);
     rig.log.depose();
     rig.log.lead(2);

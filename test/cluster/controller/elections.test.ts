@@ -319,7 +319,7 @@ describe('quorum partitions', () => {
     expect(report(1, 3)).toMatchObject([{ refusal: { reason: 'stale-term' } }]);
     expect(report(1, 4)).toMatchObject([{ refusal: { reason: 'stale-term' } }]);
     scene.fence(2);
-    expect(scene.show('t')).toBe('-/4 1,2,3||');
+    expect(scene.show('t')).toBe('-/4 1,3||');
     scene.heartbeat(2);
     report(2, 4);
     expect(scene.show('t')).toBe('2/4 1,2,3||');

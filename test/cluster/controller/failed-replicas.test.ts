@@ -115,7 +115,7 @@ describe('a failed replica', () => {
     world.register(1, 'again', [{ ...here, lossy: true, failed: true }]);
     expect(world.partition('t').lossy).toMatchObject([{ node: 1, failed: true }]);
     world.register(1, 'mended', [{ ...here, lossy: false, failed: false }]);
-    expect(world.partition('t').lossy).toEqual([{ node: 1, lastTerm: 1, end: 9, failed: false }]);
+    expect(world.partition('t').lossy).toEqual([{ node: 1, lastTerm: 1, end: 9, failed: false, wasEligible: true }]);
   });
 
   it('that an operator has cut leads with what is left, and the loss is counted', () => {

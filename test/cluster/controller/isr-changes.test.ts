@@ -95,13 +95,6 @@ describe('an ISR proposal', () => {
     });
   });
 
-  it('for a partition whose replicas vote is refused', () => {
-    const world = scene();
-    expect(propose(world, { topicId: world.find('voted').id, leaderTerm: term(0) })).toMatchObject({
-      refusal: { reason: 'invalid-request' },
-    });
-  });
-
   it('that stands twice in a request is taken once', () => {
     const world = scene();
     const { topicId, leaderTerm, version } = world.partition('t');

@@ -106,7 +106,7 @@ describe('a replica that was eligible until the power failed', () => {
   });
 
   it('is not held up by a log that failed earlier, even with one required copy', () => {
-    const { world, restart } = scene(6, 1);
+    const { world, restart } = scene(1);
     restart(3, FAILED);
     world.fence(1, 2);
     restart(1, afterPowerLoss(370));
@@ -152,7 +152,7 @@ it('loses only unsynced records', () => {
     fc.constantFrom(1, 2),
     fc.array(step, { minLength: 25, maxLength: 40 }),
     (min, steps) => {
-      const { world, restart, wipe, leaderAfterWait } = scene(6, min);
+      const { world, restart, wipe, leaderAfterWait } = scene(min);
       // A commit adds ten records, and a power loss takes the last of them.
       let committed = 10;
       const ends = new Map([1, 2, 3].map((node) => [node, committed]));

@@ -78,7 +78,8 @@ it('adds a node again only after it has applied its removal', () => {
   scene.run(request([1, 2]));
   const replicasAt = (applied) =>
     decide(scene.image, request([1, 2, 3]), { ...scene.context(), appliedEnd: () => applied }).records[0].replicas;
-  expect([scene.image.end - 1, scene.image.end].map(replicasAt)).toEqual([
+  const { removedAt } = scene.partition('t');
+  expect([removedAt, removedAt + 1].map(replicasAt)).toEqual([
     [1, 2],
     [1, 2, 3],
   ]);

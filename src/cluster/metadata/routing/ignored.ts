@@ -1,5 +1,4 @@
 /** Finds the arguments and policy keys that are accepted but have no effect, and says what happens instead. */
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { HASH_ARGUMENTS, routingTypeOf } from './hash-exchanges.ts';
 import { effectivePolicy, ignoresDeliveryLimit, isQuorum, queueSettings, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { isStream, streamEffect } from './streams.ts';
@@ -36,7 +35,7 @@ function collect(given: Arguments, effect: (option: string) => string | null): r
 }
 
 /** For the keys that are not validated, or that depend on other settings. */
-function lenientEffect(table: RoutingTable, queue: DeclaredQueue, key: string, level: number): string | null {
+function lenientEffect(table: RoutingTable, queue: DeclaredQueue, key: string): string | null {
   const settings = queueSettings(table, queue);
   if (key === 'dead-letter-strategy' && queue.arguments[`x-${key}`] === 'at-most-once') return null;
   if (!isQuorum(queue.arguments) || queue.home !== null) return `${QUORUM_ONLY} that are not exclusive`;
@@ -44,7 +43,6 @@ function lenientEffect(table: RoutingTable, queue: DeclaredQueue, key: string, l
     return settings.deadLetterAtLeastOnce
       ? null
       : 'at-least-once needs a dead-letter exchange and overflow=reject-publish';
-  if (level < FeatureLevel.V3) return `it needs feature level ${FeatureLevel.V3}`;
   const isIncomplete = key.startsWith('delayed-retry-') && settings.delayedRetry === null;
   return isIncomplete && queue.arguments['x-delayed-retry-type'] !== 'disabled'
     ? 'delayed retry needs both a type and a minimum delay'
@@ -79,7 +77,6 @@ export function ignoredQueueArguments(
   table: RoutingTable,
   queue: DeclaredQueue,
   given: Arguments,
-  level: number,
 ): readonly IgnoredArgument[] {
   if (isStream(queue.arguments)) return ignoredStreamArguments(table, queue, given);
   const own = collect(given, (option) => {
@@ -93,15 +90,14 @@ export function ignoredQueueArguments(
     if (canonical(current) !== canonical(value)) return 'the queue keeps the arguments of its first declaration';
     if (key === 'consumer-timeout' && queue.home !== null) return 'deliveries of an exclusive queue never time out';
     if (check === undefined) return null;
-    return check(value) === null ? lenientEffect(table, queue, key, level) : INVALID;
+    return check(value) === null ? lenientEffect(table, queue, key) : INVALID;
   });
   const policy = effectivePolicy(table, queue);
   const definition = policy?.definition ?? {};
-  const isUnlimited = (level >= FeatureLevel.V3 || queue.home !== null) && ignoresDeliveryLimit(queue, policy);
-  const limit = isUnlimited ? [{ option: 'delivery-limit', effect: NO_DELIVERY_LIMIT }] : [];
+  const limit = ignoresDeliveryLimit(queue, policy) ? [{ option: 'delivery-limit', effect: NO_DELIVERY_LIMIT }] : [];
   const strategy = collect(definition, (key) =>
     key === 'dead-letter-strategy' && definition[key] === 'at-least-once' && isQuorum(queue.arguments)
-      ? lenientEffect(table, queue, key, level)
+      ? lenientEffect(table, queue, key)
       : null,
   );
   return [...own, ...strategy, ...limit, ...ignoredPolicyKeys(definition)];

@@ -194,12 +194,10 @@ export class OwnerSession extends SessionPublishes implements api.Session {
 
   #reportIgnored(name: string, given: table.Arguments): void {
     const { context, ignore, vhost } = this.#parts;
-    const { routing, featureLevel } = context.image();
+    const { routing } = context.image();
     const queue = this.#entryOf(name);
     const ignored =
-      queue === undefined
-        ? table.ignoredForeignArguments(given)
-        : table.ignoredQueueArguments(routing, queue, given, featureLevel);
+      queue === undefined ? table.ignoredForeignArguments(given) : table.ignoredQueueArguments(routing, queue, given);
     ignore(ignored, 'queue', vhost, name);
   }
 
