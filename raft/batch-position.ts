@@ -14,7 +14,14 @@ export interface Voter {
 }
 
 /** Entries of the core's own, written as control batches: consumers skip them, but they take an offset. */
-export type Control = { readonly kind: 'no-op' } | { readonly kind: 'voters'; readonly voters: readonly Voter[] };
+export type Control =
+  | { readonly kind: 'no-op' }
+  | {
+      readonly kind: 'voters';
+      readonly voters: readonly Voter[];
+      /** An operator's decision wrote it, without a majority of the voters before. The core treats it like any other. */
+      readonly isForced?: true;
+    };
 
 export interface BatchPosition {
   readonly base: Offset;

@@ -54,6 +54,7 @@ export type StoreRefusal =
       readonly expected: string;
     }
   | { readonly kind: 'format'; readonly path: string; readonly found: number; readonly supported: number }
+  | { readonly kind: 'unfinished-rescue'; readonly path: string }
   | { readonly kind: 'not-a-data-directory'; readonly path: string; readonly reason: string }
   | { readonly kind: 'damaged'; readonly path: string; readonly position: number | null; readonly reason: string }
   | { readonly kind: 'disk'; readonly path: string; readonly reason: string };

@@ -70,6 +70,10 @@ export const SOURCE_SUITES = {
   raft: { list: 'test/raft/mutants.json', args: () => vitest('test/raft') },
   storage: { list: 'test/storage/mutants.json', args: ({ caughtBy = 'test/storage' }) => vitest(caughtBy) },
   model: { list: 'test/cluster/mutants.json', args: () => vitest('test/cluster/cluster-model') },
+  rescue: {
+    list: 'test/node/rescue/mutants.json',
+    args: () => [...vitest('test/node/rescue/disasters'), '-t', 'TEST_SEED'],
+  },
   explore: {
     list: 'chaos/explore/mutants.json',
     args: (entry) => [...EXPLORE, ...(entry.arguments?.split(' ') ?? [])],

@@ -316,7 +316,24 @@ export class ClusterAccess {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       if (error.code === 'CLUSTER_AUTHORIZATION_FAILED') throw cliErrorOf(error);
-      return [];
+      return this.#unlistedAdminAddress();
+    }
+  }
+
+  /** A node that does not serve lists no broker that responds, not even itself. Empty if it is no Flotilla node. */
+  async #unlistedAdminAddress(): Promise<readonly string[]> {
+    const { nodeId: node } = (await this.kafka.any(API_TABLE.describeCluster.schema, DESCRIBE_NODE)).voterContact;
+    if (node < 0) return [];
+    try {
+      return [await this.#adminAddressOf(node)];
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      throw new CliError(
+        EXIT.unreachable,
+        `node ${node} is running, but has not joined its cluster`,
+        'start a majority of the voters. After `flotilla cluster rescue`, apply the plan on every machine and start all survivors',
+        { cause: error },
+      );
     }
   }
 

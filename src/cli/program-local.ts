@@ -213,13 +213,15 @@ export function rescueCommand(): Command {
 
 export function recoverCommand(): Command {
   const id = (name: string): ((text: string) => number) => wholeNumber(name, 0, 2 ** 31 - 1);
-  return withOutput(new Command('recover').description('rebuild a lost quorum from the surviving nodes (offline)'))
+  return withOutput(new Command('recover').description('rescue a cluster that has one surviving node (offline)'))
     .requiredOption('--data-dir <directory>', 'data directory of a stopped, surviving node')
     .requiredOption('--node <id>', 'id of that node', id('--node'))
-    .requiredOption('--survivors <ids>', 'comma-separated ids of all nodes that still have their data', (text) =>
-      text.split(',').map(id('--survivors')),
+    .requiredOption(
+      '--survivors <ids>',
+      'ids of all nodes that still have their data; for several, use `cluster rescue`',
+      (text) => text.split(',').map(id('--survivors')),
     )
-    .option('--accept-loss', 'rebuild the quorum; without it, only show what may be lost')
+    .option('--accept-loss', 'apply the plan; without it, only show what may be lost')
     .action(async (flags: RecoverOptions) => {
       const failure = await (await import('./commands/tools.ts')).clusterRecover(flags);
       if (failure !== null) throw new CliError(failure.exitCode, failure.message, failure.next);

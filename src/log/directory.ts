@@ -112,6 +112,11 @@ function refusalError(refusal: StoreRefusal, directory: string): LogError {
         'wrong-directory',
         `${refusal.path} has format ${refusal.found}; this version reads format ${refusal.supported}`,
       );
+    case 'unfinished-rescue':
+      return new LogError(
+        'wrong-directory',
+        `${directory} holds "rescue", so it belongs to a node whose rescue was interrupted`,
+      );
     case 'not-a-data-directory':
       return damagedError(`${refusal.path}: ${refusal.reason}`);
     case 'damaged':

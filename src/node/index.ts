@@ -6,8 +6,7 @@ export { startNode } from './start-node.ts';
 export type { RunningNode, StartRefused, StartResult } from './start-node.ts';
 export { tellOtherVoters, tellWaiting } from './tell-voters.ts';
 export { existingWorkers } from './workers/existing-workers.ts';
-export { recoverMachine, recoverQuorum } from './recover-quorum.ts';
-export type { RecoveryReport } from './recover-quorum.ts';
+export { recoverSurvivor, recoveryReport } from './rescue/recover.ts';
 export type {
   FaultEndpoint,
   FaultModule,
@@ -22,6 +21,6 @@ export type { SalvageReport } from './salvage/salvage-machine.ts';
 export { reportDirectories, rescueCluster } from './rescue/rescue-cluster.ts';
 export type { RescueResult } from './rescue/rescue-cluster.ts';
 export type { RescueSource } from './rescue/directories.ts';
-export { emptySurvivors, readDocument } from './rescue/plan.ts';
+export { emptySurvivors, machinesOf, readDocument } from './rescue/plan.ts';
 export type { RescuePlan } from './rescue/plan.ts';
 export type { RescueReport } from './rescue/report.ts';

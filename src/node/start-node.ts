@@ -225,6 +225,12 @@ export function refusalOf(refusal: StoreRefusal): StartRefused {
         `${refusal.path} has format ${refusal.found}; this version reads format ${refusal.supported}`,
         'run the version of flotilla that wrote it',
       );
+    case 'unfinished-rescue':
+      return refused(
+        78,
+        `a rescue of ${refusal.path} was interrupted`,
+        'repeat the `flotilla cluster rescue` command with --accept-loss, and keep the directory as it is until then',
+      );
     case 'not-a-data-directory':
       return refused(
         78,

@@ -1,6 +1,7 @@
 /** Finds queues with old messages and no consumer, growing dead-letter queues, and blocked forwarding. It compares two readings. */
 import { QueueAdmin } from '../client/index.ts';
 import type { QueueDescription, SubscriptionCounts } from '../client/index.ts';
+import { readConsumerLetter } from '../message/index.ts';
 import type { CheckContext, StuckLimits } from './consumer-checks.ts';
 import { deadLetterQueuesAmong } from './dead-letter-queues.ts';
 import { counted, unchecked } from './finding.ts';
@@ -22,7 +23,7 @@ interface Check {
   /** Whether it is worth a second reading. */
   isSuspect(reading: Reading, limits: StuckLimits): boolean;
   problem(before: SubscriptionCounts, reading: Reading, limits: StuckLimits): string | null;
-  fix(reading: Reading): string;
+  fix(reading: Reading, context: CheckContext): string | Promise<string>;
 }
 
 const unfinished = ({ ready, delayed, acquired, buried }: SubscriptionCounts): number =>
@@ -58,8 +59,14 @@ const DEAD_LETTERS: Check = {
       ? `${held} arrived in the last ${ageOf(counts)}`
       : null;
   },
-  fix: ({ queue }) =>
-    `see why with \`flotilla dlq show ${queue.name}\`, fix the cause, then run \`flotilla dlq redrive ${queue.name}\``,
+  async fix({ queue: { name }, counts }, context) {
+    const source = { topic: name, group: counts.group ?? '' };
+    const first = await context.attempt(new QueueAdmin(context.access.kafka).peek(source, { state: 'ready', max: 1 }));
+    // A topic consumer's dead letters cannot be redriven. If this user may not peek, `dlq show` says so.
+    const isOfConsumer = !(first instanceof Error) && first.some(({ headers }) => readConsumerLetter(headers) !== null);
+    const next = isOfConsumer ? 'handle them with a worker on this queue' : `run \`flotilla dlq redrive ${name}\``;
+    return `see why with \`flotilla dlq show ${name}\`, fix the cause, then ${next}`;
+  },
 };
 
 const FORWARDING: Check = {
@@ -84,10 +91,10 @@ function readingsOf(queues: readonly QueueDescription[]): readonly Reading[] {
   );
 }
 
-function limited(findings: readonly Finding[]): readonly Finding[] {
-  if (findings.length <= FINDINGS_MAX) return findings;
+function limited(findings: readonly Finding[], total = findings.length): readonly Finding[] {
+  if (total <= FINDINGS_MAX) return findings;
   const more = warning(
-    `${counted(findings.length - FINDINGS_MAX, 'more queue')} with the same problem`,
+    `${counted(total - FINDINGS_MAX, 'more queue')} with the same problem`,
     'see `flotilla queue list`',
   );
   return [...findings.slice(0, FINDINGS_MAX), more];
@@ -107,17 +114,22 @@ export async function checkQueues(context: CheckContext, limits: StuckLimits): P
   if (second instanceof Error) return [unchecked('backlogs', 'queues', second.message)];
   const earlier = new Map(suspects.map((reading) => [keyOf(reading), reading]));
   const readings = readingsOf(second);
-  const findingsOf = (check: Check): readonly Finding[] =>
-    readings.flatMap((reading) => {
+  const findingsOf = async (check: Check): Promise<readonly Finding[]> => {
+    const problems = readings.flatMap((reading) => {
       const before = earlier.get(keyOf(reading));
       if (before === undefined || !check.isSuspect(before, limits) || !check.isSuspect(reading, limits)) return [];
       const problem = check.problem(before.counts, reading, limits);
-      return problem === null ? [] : [warning(`${nameOf(reading)}: ${problem}`, check.fix(reading))];
+      return problem === null ? [] : [{ reading, message: `${nameOf(reading)}: ${problem}` }];
     });
+    const shown = problems
+      .slice(0, FINDINGS_MAX)
+      .map(async ({ reading, message }) => warning(message, await check.fix(reading, context)));
+    return limited(await Promise.all(shown), problems.length);
+  };
   const unread = second.flatMap(({ name, problem }) =>
     problem === null ? [] : [unchecked('backlogs', queueLabel(queueNames(name)), problem)],
   );
-  const findings = [...CHECKS.map(findingsOf), unread].flatMap(limited);
+  const findings = [...(await Promise.all(CHECKS.map(findingsOf))).flat(), ...limited(unread)];
   if (findings.length > 0 || second.length === 0) return findings;
   return [
     {

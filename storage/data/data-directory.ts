@@ -51,6 +51,7 @@ export function logsPath(directory: string): string {
 /** Opens and locks; a refusal leaves the directory as it was and unlocked. Rejects with {@link DiskError} or {@link KeyValueError}. */
 export async function openDirectory(options: StoreOptions): Promise<OpenedDirectory | StoreRefusal> {
   const { directory, disk } = options;
+  if (await disk.exists(`${directory}/${RESCUE_DIRECTORY}`)) return { kind: 'unfinished-rescue', path: directory };
   const reason = await unknownContent(disk, directory);
   if (reason !== null) return { kind: 'not-a-data-directory', path: directory, reason };
   await makeDirectories(disk, directory);
@@ -105,7 +106,6 @@ export async function quarantineDirectory(options: StoreOptions): Promise<StoreR
 async function unknownContent(disk: Disk, directory: string): Promise<string | null> {
   if (!(await disk.exists(directory))) return null;
   const names = (await listData(disk, directory)).map((entry) => entry.name);
-  if (names.includes(RESCUE_DIRECTORY)) return 'a rescue is unfinished; repeat `flotilla cluster rescue`';
   const unknown = names.find((name) => !OWN.includes(name));
   return unknown === undefined ? null : `it holds ${JSON.stringify(unknown)}, which is not Flotilla's`;
 }

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
-import { recoverQuorum } from '../../src/node/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
+import { rescueNodes } from './rescue/rescue-rig.ts';
 
 async function started(options = {}) {
   const cluster = new SimCluster({ seed: 1, nodes: 3, ...options });
@@ -30,20 +30,11 @@ async function replace(cluster, node) {
   await untilServes(cluster, node, () => twinOf(cluster, node));
 }
 
-async function recover(cluster, survivors) {
-  for (const node of survivors) {
-    const machine = cluster.machine(node);
-    const report = await cluster.wait(recoverQuorum(cluster.config(node), machine.ports(), { survivors, apply: true }));
-    machine.kill();
-    expect(report).toMatchObject({ applied: true });
-  }
-}
-
 async function recovered(options = {}) {
   const cluster = await started(options);
   const survivors = cluster.workersWith(1);
   for (const node of cluster.numbers()) cluster.kill(node);
-  await recover(cluster, survivors);
+  await rescueNodes(cluster, survivors);
   for (const node of survivors) cluster.launch(node);
   await cluster.untilReady();
   await cluster.run(5000);
@@ -162,7 +153,7 @@ describe('after a recovery', () => {
     expect(refusal).toMatchObject({ exitCode: 65, message: expect.stringContaining('replaced it as node 2') });
 
     // Now it is the last survivor.
-    await recover(cluster, [2]);
+    await rescueNodes(cluster, [2]);
     cluster.launch(2);
     await cluster.until(() => cluster.isReady(2), 20_000, 'node 2 is ready');
   });

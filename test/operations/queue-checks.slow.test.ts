@@ -33,3 +33,23 @@ it('finds old messages without a consumer, growing dead letters and blocked forw
     'jobs: forwarding is blocked: none of 1 message reached its target in 2 s',
   ]);
 });
+
+it("advises no redrive for the dead letters of a topic's consumer", async () => {
+  const cluster = await startCluster({ nodes: 1, clock: 'virtual' });
+  const [client, kafka] = [cluster.connect(), cluster.client()];
+  const context = { access: { kafka }, attempt: (request) => request, note: () => undefined };
+  await cluster.until(client.produce('orders', 'bad'));
+  const fail = () => Promise.reject(new Error('bad'));
+  await cluster.until(
+    client.consume('orders', fail, { group: 'billing', from: 'earliest', maxAttempts: 1, onError: () => undefined }),
+  );
+  const jobs = await cluster.until(client.queue('jobs'));
+  await cluster.until(jobs.send('bad'));
+  await cluster.until((await cluster.until(jobs.receive()))[0].reject());
+  await cluster.pass(5000);
+  const findings = await cluster.until(checkQueues(context, { stuckAfter: 60, observe: 1 }));
+  expect(findings.map(({ fix }) => fix).sort()).toEqual([
+    expect.stringContaining('dlq redrive jobs.dlq'),
+    expect.stringMatching(/orders.billing.dlq.*with a worker on this queue$/),
+  ]);
+});

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { nodeId } from '../../../raft/index.ts';
 import { DiskError, logsPath, orDiskError } from '../../../storage/index.ts';
-import { emptySurvivors, readDocument, reportDirectories, rescueCluster } from '../../node/index.ts';
+import { readDocument, reportDirectories, rescueCluster } from '../../node/index.ts';
 import type { RescueReport, RescueSource } from '../../node/index.ts';
 import { realPorts } from '../../node/real-ports.ts';
 import type { Ports } from '../../platform/ports/index.ts';
@@ -69,8 +69,8 @@ async function rescue(paths: readonly string[], flags: RescueFlags): Promise<voi
   const planFile = flags.writePlan ?? flags.plan ?? (reports.length > 0 ? null : undefined);
   const local = sources.map(({ directory }) => dirname(directory)).find(isLocalCluster);
   const upCommand = local === undefined ? null : `flotilla up${dataOption(local, 'up')}`;
-  const text = planText(result, { planFile, upCommand, emptyNodes: emptySurvivors(result.plan) });
-  await show({ ...result.plan, applied: result.applied }, text, flags);
+  const text = planText(result, { planFile, upCommand });
+  await show({ ...result.plan, remainingCommands: [], applied: result.applied }, text, flags);
 }
 
 function misuseOf(paths: readonly string[], flags: RescueFlags): string | null {

@@ -1,4 +1,6 @@
 /** `flotilla cluster salvage`: builds a new data directory from the segments of a damaged one, offline. */
+import { nodeConfig, readSettings } from '../../config/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
 import { salvageMachine } from '../../node/index.ts';
 import type { SalvageReport } from '../../node/index.ts';
 import { realPorts } from '../../node/real-ports.ts';
@@ -6,7 +8,6 @@ import { absolutePath } from '../../platform/runtime/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, render, table } from '../output.ts';
 import type { Format } from '../output.ts';
-import { offlineConfig } from './cluster-recover.ts';
 import { offsetsText } from './integrity-facts.ts';
 
 const METADATA_SOURCES_MAX = 8;
@@ -95,4 +96,10 @@ function reportText(report: SalvageReport): string {
     `Wrote ${report.directory}. Use it as data.dir, and keep the old directory.\n` +
       'When all nodes run, use `flotilla cluster elect --unclean` for partitions without a leader.',
   ].join('\n\n');
+}
+
+function offlineConfig(node: number, directory: string): NodeConfig | CliError {
+  const read = readSettings({ file: null, environment: {}, flags: [`node.id=${node}`, `data.dir=${directory}`] });
+  const made = read.kind === 'invalid' ? read : nodeConfig(read);
+  return made.kind === 'invalid' ? new CliError(EXIT.usage, made.problems.join('; ')) : made.config;
 }

@@ -2,6 +2,7 @@
 import { nodesText } from '../../cluster/health/index.ts';
 import { mayLoseRecords } from '../../cluster/metadata/index.ts';
 import type { RescuedPartition } from '../../cluster/metadata/index.ts';
+import { emptySurvivors, machinesOf } from '../../node/index.ts';
 import type { RescuePlan, RescueResult } from '../../node/index.ts';
 import { bytesText, counted, facts, table } from '../output.ts';
 import { offsetsText } from './integrity-facts.ts';
@@ -11,8 +12,6 @@ interface Setting {
   readonly planFile: string | null | undefined;
   /** The command that starts all nodes of a local cluster. */
   readonly upCommand: string | null;
-  /** Survivors that have never joined. */
-  readonly emptyNodes: readonly number[];
 }
 
 export function planText({ plan, applied }: RescueResult, setting: Setting): string {
@@ -46,12 +45,8 @@ export function planText({ plan, applied }: RescueResult, setting: Setting): str
     setAside.length > 0 &&
       `Moved to the quarantine, because they were deleted or moved, or their creation is lost: logs of ${names(setAside)}`,
     unknown.length > 0 && ['What no survivor can know:', ...unknown.map((line) => `  ${line}`)].join('\n'),
+    metadata.isForced && lostNodes.length > 0 && splitWarning(machinesOf(plan, lostNodes)),
     applied ? nextSteps(plan, setting) : howToApply(setting.planFile),
-    plan.remainingCommands.length > 0 &&
-      [
-        `At feature level ${plan.featureLevel} the cluster cannot finish by itself. Give the empty nodes the lost ids, and run:`,
-        ...plan.remainingCommands.map((command) => `  ${command}`),
-      ].join('\n'),
   ]
     .filter((part) => part !== false && part !== '')
     .join('\n\n');
@@ -86,27 +81,40 @@ export function lossText({ logEnd, mayLoseTail, damaged }: RescuedPartition): st
   ].join('; ');
 }
 
+function splitWarning(lost: readonly number[]): string {
+  return (
+    `Warning: this plan counts ${nodesText(lost)} as lost. A separate rescue of a lost node's directory splits the cluster.\n` +
+    'If one is left on another machine, make one plan for all: run `flotilla cluster rescue DIR --write-report FILE` on each machine.'
+  );
+}
+
 function howToApply(planFile: string | null | undefined): string {
   if (planFile === undefined) return 'Nothing was changed. Repeat with --accept-loss to apply this plan.';
   if (planFile === null) return 'Nothing was changed. Repeat with --write-plan FILE to save this plan.';
   return `Nothing was changed. On each machine, run \`flotilla cluster rescue DIR --plan ${planFile} --accept-loss\`.`;
 }
 
-function nextSteps({ survivors, lostNodes, remainingCommands }: RescuePlan, setting: Setting): string {
-  const { planFile, upCommand, emptyNodes } = setting;
-  const start = `${nodesText(survivors.map(({ node }) => node))} with the same configuration`;
+function nextSteps(plan: RescuePlan, { planFile, upCommand }: Setting): string {
+  const { survivors } = plan;
+  const [lost, emptyNodes] = [machinesOf(plan, plan.lostNodes), emptySurvivors(plan)];
+  const start = `${nodesText(
+    machinesOf(
+      plan,
+      survivors.map(({ node }) => node),
+    ),
+  )} with the same configuration`;
   const lines = [
     planFile === undefined
       ? `Applied. Start ${start}.`
       : `Applied here. Once it is applied on every machine, start ${start}.`,
   ];
-  const each = lostNodes.length > 1 ? 'each of ' : '';
-  if (lostNodes.length > 0)
-    lines.push(`Then start an empty node with \`join\` in place of ${each}${nodesText(lostNodes)}.`);
-  if (lostNodes.length > 0 && emptyNodes.length > 0 && remainingCommands.length === 0)
+  const each = lost.length > 1 ? 'each of ' : '';
+  const workers = lost.length < plan.lostNodes.length ? ', with as many workers as before' : '';
+  if (lost.length > 0)
+    lines.push(`Then start an empty node with \`join\` in place of ${each}${nodesText(lost)}${workers}.`);
+  if (lost.length > 0 && emptyNodes.length > 0)
     lines.push(`You can use ${nodesText(emptyNodes)} for that, which never joined.`);
   if (upCommand !== null) lines.push(`\`${upCommand}\` starts them all.`);
-  if (remainingCommands.length === 0)
-    lines.push('The cluster finishes by itself; `flotilla cluster status` says what it waits for.');
+  lines.push('The cluster finishes by itself; `flotilla cluster status` says what it waits for.');
   return lines.join('\n');
 }

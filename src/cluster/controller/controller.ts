@@ -47,6 +47,7 @@ import { withCauses } from './elections/change-cause.ts';
 import { withEvents } from './event-records.ts';
 import { RebalanceBackoff } from './elections/rebalance-backoff.ts';
 import { TopicTotals } from './topics/topic-totals.ts';
+import { WorkerWait } from './rescue/worker-wait.ts';
 
 export interface ControllerSettings {
   /** A broker silent for this long is fenced; 2 s. */
@@ -103,6 +104,7 @@ interface Active {
   readonly autopilot: Autopilot;
   readonly lossyWait: LossyWait;
   readonly compareWait: LossyWait;
+  readonly workerWait: WorkerWait;
   /** Where the records end that took leaderships away from a leaving broker; of a predecessor's, at the latest. */
   readonly leftAt: Map<NodeId, Offset>;
   lastTickAt: Millis;
@@ -343,6 +345,7 @@ export class Controller {
       ),
       lossyWait: new LossyWait(lossyWait, awaitsLossy),
       compareWait: new LossyWait(this.#settings.compareWait, awaitsComparison),
+      workerWait: new WorkerWait(),
       leftAt: new Map(leaving.map(({ node }) => [node, this.#applied.end])),
       lastTickAt: now,
       graceUntil: now,
@@ -376,7 +379,11 @@ export class Controller {
     this.#moves.expire(now);
     if (countReassignments(active.image) > 0) void this.submit({ kind: 'advance-reassignments' });
     if (runningRescue(active.image) !== null)
-      void this.submit({ kind: 'advance-rescue', controller: this.#ports.self });
+      void this.submit({
+        kind: 'advance-rescue',
+        controller: this.#ports.self,
+        settled: active.workerWait.settled(active.image, now),
+      });
     active.balancing.tick(now);
     if (now >= active.graceUntil) active.autopilot.tick();
     if (active === this.#active)

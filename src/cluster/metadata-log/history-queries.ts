@@ -10,7 +10,7 @@ import {
 import { inSlices, mapRows } from '../../../storage/index.ts';
 import type { Steps, WorkBudget } from '../../../storage/index.ts';
 import { controlOf } from '../../replication/replica/index.ts';
-import { applyRecords, decodeRecord, withPosition, withVoters } from '../metadata/index.ts';
+import { applyRecords, decodeRecord, forcesQuorum, withPosition, withVoters } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition } from '../metadata/index.ts';
 import type { HistorySpan, MetadataHistory } from './metadata-history.ts';
 
@@ -75,8 +75,9 @@ async function replayUntil(
     if (header.term === image.term && !header.control && pending.length < RECORDS_PER_APPLY) continue;
     image = applyPending();
     const control = controlOf(batch);
-    if (control?.kind === 'voters') image = withVoters(image, control.voters, term(header.term));
-    image = withPosition(image, batchEndOffset(batch), term(header.term));
+    const isForced = forcesQuorum(image, control, term(header.term));
+    if (control?.kind === 'voters') image = withVoters(image, control.voters, isForced);
+    image = withPosition(image, batchEndOffset(batch), term(header.term), isForced);
   }
   return { image: applyPending(), exhausted: true };
 }

@@ -22,7 +22,7 @@ import type {
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
 import { crc32c, describeFailure, failureOf, inSlices, lastingFailure, Scheduler } from '../../../storage/index.ts';
 import type { Clock, LogFailure, LogSettings, ReplicaLog, Store } from '../../../storage/index.ts';
-import { decodeImage, emptyImage, encodeImageSteps, encodeRecord } from '../metadata/index.ts';
+import { decodeImage, emptyImage, encodeImageSteps, encodeRecord, IF_RESCUED_SEPARATELY } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import type { PeerTransport, Registration } from '../../replication/peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -280,7 +280,7 @@ export class MetadataGroup implements SnapshotSender {
         this.#reads.delete(notice.id);
         return;
       case 'violation':
-        return this.#options.fatal(`metadata group: ${notice.reason}`);
+        return this.#options.fatal(`metadata group: ${notice.reason}; ${IF_RESCUED_SEPARATELY}`);
       case 'durable':
       case 'log-cut':
       case 'log-grew':

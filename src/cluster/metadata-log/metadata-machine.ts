@@ -13,7 +13,7 @@ import { readRecords, refuseCompressed } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import { finish, inSlices, mapRows } from '../../../storage/index.ts';
 import type { BatchRun, ReplicaLog, Steps, WorkBudget } from '../../../storage/index.ts';
-import { applyRecords, decodeRecord, withPosition, withVoters } from '../metadata/index.ts';
+import { applyRecords, decodeRecord, forcesQuorum, withPosition, withVoters } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { controlOf } from '../../replication/replica/index.ts';
 import type { MetadataHistory } from './metadata-history.ts';
@@ -181,9 +181,10 @@ export class MetadataMachine {
   #applyBatch({ header, control, records }: DecodedBatch): void {
     const end = toOffset(header.baseOffset + header.lastOffsetDelta + 1);
     const inTerm = toTerm(header.term);
-    if (control?.kind === 'voters') this.#image = withVoters(this.#image, control.voters, inTerm);
+    const isForced = forcesQuorum(this.#image, control, inTerm);
+    if (control?.kind === 'voters') this.#image = withVoters(this.#image, control.voters, isForced);
     if (header.control) {
-      this.#image = withPosition(this.#image, end, inTerm);
+      this.#image = withPosition(this.#image, end, inTerm, isForced);
       return;
     }
     const before = this.#image;

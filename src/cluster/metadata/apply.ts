@@ -14,7 +14,7 @@ import type { Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/ind
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { AutopilotRecord, TopicPlacement } from './autopilot-types.ts';
 import { withEvent } from './cluster-events.ts';
-import { isTermJump, TERM_JUMP } from './id-margins.ts';
+import { isTermJump } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { withLossTerm } from './loss-terms.ts';
 import { lostDirectoriesAfter, withRegistration } from './lost-directories.ts';
@@ -106,13 +106,13 @@ export function applyRecords(
 }
 
 /** The image after a batch without metadata records (no-op of a leader, voters). Every term begins with one. */
-export function withPosition(image: MetadataImage, end: Offset, inTerm: Term): MetadataImage {
+export function withPosition(image: MetadataImage, end: Offset, inTerm: Term, isForced = false): MetadataImage {
   assert(end >= image.end, () => `position ${end} is below the image's end ${image.end}`);
   assert(inTerm >= image.term, () => `position of term ${inTerm} after term ${image.term}`);
   const moved = { ...image, end, term: inTerm };
-  if (image.clusterId === null || !isTermJump(image.term, inTerm)) return moved;
+  if (image.clusterId === null || !(isForced || isTermJump(image.term, inTerm))) return moved;
   countUncompared(moved);
-  if (image.featureLevel >= FeatureLevel.V8 && inTerm - image.term >= TERM_JUMP)
+  if (image.featureLevel >= FeatureLevel.V8 && isForced)
     moved.forcedQuorum = { end: image.end, term: image.term, newTerm: inTerm };
   return { ...moved, mustSkipIds: true };
 }

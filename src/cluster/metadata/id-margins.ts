@@ -1,7 +1,7 @@
 /**
  * How far each counter jumps when metadata may have been lost, because logs and clients may hold the values that it gave out.
  *
- * The metadata term jumps first: in an election without a full comparison, or in `cluster recover`. That records the event in the
+ * The metadata term jumps first: in an election without a full comparison, or in a forced quorum. That records the event in the
  * log itself, so whichever controller becomes active next moves the other counters before it decides anything else.
  */
 import type { SchemaRecord, SchemaState } from './schemas/state.ts';

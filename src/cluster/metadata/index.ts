@@ -64,8 +64,17 @@ export { topicChanges, TopicChanges } from './topic-changes.ts';
 export type { TopicChange } from './topic-changes.ts';
 export type { ReportedVoters } from './image.ts';
 export { countMachines, machineOf, sharedMachine, siblingIn, withoutSiblings } from './machines.ts';
-export { IF_MAJORITY_IS_LOST, ifGoneForGood } from './lost-nodes.ts';
-export { hasVote, isQuorumTopic, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
+export { IF_MAJORITY_IS_LOST, IF_RESCUED_SEPARATELY, ifGoneForGood } from './lost-nodes.ts';
+export {
+  forcesQuorum,
+  hasVote,
+  isQuorumTopic,
+  liveVoters,
+  majorityOf,
+  partitionVoters,
+  targetVoters,
+  withVoters,
+} from './voters.ts';
 export {
   availableVoters,
   controllerTolerance,
@@ -198,7 +207,7 @@ export type { BackupHold } from './backups.ts';
 export { mirrorCopyOf } from './mirror-copies.ts';
 export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from './mirrors.ts';
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
-export { ID_MARGINS, skipSchemaIds, TERM_JUMP } from './id-margins.ts';
+export { ID_MARGINS, isTermJump, skipSchemaIds, TERM_JUMP } from './id-margins.ts';
 export { metadataClock } from './metadata-clock.ts';
 export { growthWarning } from './queue-order.ts';
 export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';

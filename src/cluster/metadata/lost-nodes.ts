@@ -12,3 +12,7 @@ export function ifGoneForGood(nodes: readonly number[]): string {
     `or run \`flotilla node decommission ${id}\``
   );
 }
+
+export const IF_RESCUED_SEPARATELY: string =
+  'if nodes were rescued or recovered separately, the cluster is split: stop all nodes, start those of one rescue, ' +
+  'move the data directories of the others away, and start them empty with the join setting';

@@ -1,6 +1,6 @@
 /** Who votes, and who should, according to the metadata image. */
 import { directoryId, includesVoter } from '../../../raft/index.ts';
-import type { NodeId, Term, Voter } from '../../../raft/index.ts';
+import type { Control, NodeId, Term, Voter } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { autopilotState } from './autopilot.ts';
 import { isLive } from './broker-fitness.ts';
@@ -12,11 +12,17 @@ import { siblingIn } from './machines.ts';
 /** Stands in for a node that is not registered. No peer has this directory. */
 const NO_DIRECTORY = directoryId('unregistered');
 
-/** Applies a voters entry of the metadata log, written `inTerm`. The first one also assigns its nodes. */
-export function withVoters(image: MetadataImage, voters: readonly Voter[], inTerm: Term = image.term): MetadataImage {
+/** Whether a control batch of the metadata log, written `inTerm`, forces a quorum. Below level 9, only its term tells. */
+export function forcesQuorum(image: MetadataImage, control: Control | null, inTerm: Term): boolean {
+  if (control?.kind === 'voters' && control.isForced === true) return true;
+  return image.featureLevel < FeatureLevel.V9 && inTerm - image.term >= TERM_JUMP;
+}
+
+/** Applies a voters entry of the metadata log. The first one also assigns its nodes. */
+export function withVoters(image: MetadataImage, voters: readonly Voter[], isForced = false): MetadataImage {
   const assignedVoters = image.assignedVoters.length > 0 ? image.assignedVoters : voters.map(({ node }) => node);
   const { lostDirectories: earlier, ...rest } = image;
-  const lostDirectories = inTerm - image.term >= TERM_JUMP ? lostDirectoriesAfter(image, voters) : earlier;
+  const lostDirectories = isForced ? lostDirectoriesAfter(image, voters) : earlier;
   return {
     ...rest,
     voters,
@@ -27,7 +33,7 @@ export function withVoters(image: MetadataImage, voters: readonly Voter[], inTer
 }
 
 /**
- * Only `cluster recover` gives another machine a vote without keeping a majority of the voters. Each such survivor is assigned in place
+ * Only a forced quorum gives another machine a vote without keeping a majority of the voters. Each such survivor is assigned in place
  * of a lost voter. The other lost voters stay assigned, so that their empty replacements vote again.
  */
 function recoveredAssignment(

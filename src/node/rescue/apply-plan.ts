@@ -1,5 +1,5 @@
 /** Applies a plan to one directory. Every step can be repeated after a crash. Rejects with `Refusal`, or the disk's error. */
-import { directoryId, METADATA_GROUP, offset, term } from '../../../raft/index.ts';
+import { assert, directoryId, METADATA_GROUP, offset, term } from '../../../raft/index.ts';
 import type { Voter } from '../../../raft/index.ts';
 import { DamagedDirectory, DirectoryReplacement, PLAIN_LOG } from '../../../storage/index.ts';
 import type { ReplicaLog, Store } from '../../../storage/index.ts';
@@ -17,9 +17,10 @@ import type { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
 import { openDataDirectory } from '../start-node.ts';
 import { clearAbandoned, encodeInterrupted } from './directories.ts';
 import type { SurvivorDirectory } from './directories.ts';
-import { historyOf, termsOf } from './history.ts';
+import { historyOf } from './history.ts';
 import { setRescueNote } from './note.ts';
 import type { PlannedPartition, RescuePlan } from './plan.ts';
+import { readTerms } from './read-terms.ts';
 import { Refusal } from './refusal.ts';
 
 /** The directory of the new voter may not exist yet. No peer has this one. */
@@ -27,6 +28,7 @@ const ANOTHER_DIRECTORY = directoryId('rescued');
 
 export async function applyInPlace(plan: RescuePlan, survivor: SurvivorDirectory): Promise<void> {
   const { ports, config } = survivor;
+  const force = forcing(plan, ports);
   await clearAbandoned(survivor);
   await withStore(survivor, config.dataDirectory, async (store) => {
     await setRescueNote(store, { plan, isUnfinished: true });
@@ -37,8 +39,8 @@ export async function applyInPlace(plan: RescuePlan, survivor: SurvivorDirectory
       const log = usable(await store.openLog(METADATA_GROUP, METADATA_DIRECTORY, METADATA_LOG));
       await recoverLog(log, store.metadataSnapshots.newest());
       // The others give up their votes, or a lost node that returns could elect one of them.
-      if (node === config.node) await force(log, newTerm, selfOf(store), ports);
-      else await force(log, newTerm - 1, { node, directory: ANOTHER_DIRECTORY }, ports);
+      if (node === config.node) await force(log, newTerm, selfOf(store));
+      else await force(log, newTerm - 1, { node, directory: ANOTHER_DIRECTORY });
     }
     await setRescueNote(store, { plan });
   });
@@ -95,25 +97,26 @@ async function withStore(
 }
 
 /** Prepares the logs of which this node has the best copy, and undoes an earlier attempt's forced quorum in the others. */
-async function preparePartitions({ partitions }: RescuePlan, store: Store, ports: Ports): Promise<void> {
+async function preparePartitions(plan: RescuePlan, store: Store, ports: Ports): Promise<void> {
+  const force = forcing(plan, ports);
   const flushes = new Map(store.groups.map(({ group, flush }) => [group, flush]));
   const open = async ({ topic: name, topicId: id, partition }: PlannedPartition): Promise<ReplicaLog> => {
     const group = partitionGroup(id, partition);
     const settings = { ...PLAIN_LOG, flush: flushes.get(group) ?? 'always' };
     return usable(await store.openLog(group, logDirectory({ name, id }, partition), settings));
   };
-  for (const planned of partitions) {
+  for (const planned of plan.partitions) {
     const { topicId, partition, best, logStart, isForced } = planned;
     const truncated = planned.truncated.find(({ node }) => node === store.identity.node);
     if (truncated !== undefined) await persist(await open(planned), { truncateTo: offset(truncated.logEnd) });
     else if (best === store.identity.node && (isForced || logStart > 0)) {
       const log = await open(planned);
       if (log.logStart < logStart && logStart <= log.logEnd) await persist(log, { logStart: offset(logStart) });
-      if (isForced) await force(log, planned.term + TERM_JUMP + 1, selfOf(store), ports);
+      if (isForced) await force(log, planned.term + TERM_JUMP + 1, selfOf(store));
     } else if (best !== null && isForced && flushes.has(partitionGroup(topicId, partition))) {
       const log = await open(planned);
-      if (historyOf(termsOf(log.recovered), log.logEnd).isForced)
-        await force(log, planned.term + TERM_JUMP, { node: best, directory: ANOTHER_DIRECTORY }, ports);
+      if (historyOf(await readTerms(log), log.logEnd).isForced)
+        await force(log, planned.term + TERM_JUMP, { node: best, directory: ANOTHER_DIRECTORY });
     }
   }
 }
@@ -122,6 +125,14 @@ function selfOf({ identity: { node, directory } }: Store): Voter {
   return { node, directory };
 }
 
-async function force(log: ReplicaLog, inTerm: number, voter: Voter, { clock }: Ports): Promise<void> {
-  if ((log.recovered.terms.at(-1)?.term ?? 0) < inTerm) await forceVoters(log, term(inTerm), [voter], clock.wallNow());
+function forcing(
+  { featureLevel }: RescuePlan,
+  { clock }: Ports,
+): (log: ReplicaLog, inTerm: number, voter: Voter) => Promise<void> {
+  return async (log, inTerm, voter) => {
+    // An interrupted run of this plan may have written it.
+    const lastTerm = log.recovered.terms.at(-1)?.term ?? 0;
+    assert(lastTerm <= inTerm, `a quorum is forced in term ${inTerm}, but its log has term ${lastTerm}`);
+    if (lastTerm < inTerm) await forceVoters(log, { term: term(inTerm), voter, featureLevel }, clock.wallNow());
+  };
 }

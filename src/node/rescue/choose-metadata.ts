@@ -65,6 +65,18 @@ export function haveParted(left: HasMetadata, right: HasMetadata): boolean {
   return isLeftBehind(left, right) || isLeftBehind(right, left);
 }
 
+/** Two quorums that were forced from one history use the same terms for different records, so no comparison of terms tells them apart. */
+export function wereRescuedSeparately(left: HasMetadata, right: HasMetadata): boolean {
+  const [one, other] = [left.metadata, right.metadata];
+  if (one.forcedQuorum === null || other.forcedQuorum === null || haveParted(left, right)) return false;
+  const [first, second] = [one.forcedQuorum, other.forcedQuorum];
+  if (first.newTerm <= second.term || second.newTerm <= first.term) return false;
+  if (first.newTerm !== second.newTerm) return true;
+  // A hole before the forced entry moves its offset, so only complete logs are compared by it.
+  if (first.end !== second.end && one.missing.length + other.missing.length === 0) return true;
+  return one.rescues === other.rescues && one.lostInRescue?.join() !== other.lostInRescue?.join();
+}
+
 /** The forced quorum has removed the node, or has run with it since. */
 function wasReplaced({ node }: DirectoryReport, { metadata }: DirectoryReport): boolean {
   const broker = metadata.brokers.find((each) => each.node === node);

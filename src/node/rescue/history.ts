@@ -1,12 +1,35 @@
 /** Compares logs by their terms, without their records. Two logs with the same term at an offset are equal up to there. */
 import { includesVoter, offset, term as toTerm } from '../../../raft/index.ts';
-import type { RecoveredLog, Voter } from '../../../raft/index.ts';
+import type { Voter } from '../../../raft/index.ts';
+import { isHoleMark } from '../../../storage/batch/index.ts';
+import type { StoredBatch } from '../../../storage/index.ts';
 import { ID_MARGINS, majorityOf, TERM_JUMP } from '../../cluster/metadata/index.ts';
 import type { ForcedQuorum } from '../../cluster/metadata/index.ts';
+import { controlOf } from '../../replication/replica/index.ts';
 
 const TERMS_MAX = 64;
 
-export type TermStarts = readonly { readonly term: number; readonly start: number }[];
+export interface TermStart {
+  readonly term: number;
+  readonly start: number;
+  /** Whether it begins with a forced voters entry. Absent if its first batch is damaged, or is a voters entry without the mark. */
+  readonly isForced?: boolean;
+}
+
+export type TermStarts = readonly TermStart[];
+
+/** For the first batch of a term. */
+export function termStartOf({ position: { term, base: start }, bytes }: StoredBatch): TermStart {
+  if (isHoleMark(bytes)) return { term, start };
+  const control = controlOf(bytes);
+  if (control?.kind !== 'voters') return { term, start, isForced: false };
+  return { term, start, ...(control.isForced && { isForced: true }) };
+}
+
+/** Where the log does not say, the jump of the term does. */
+function beginsForced({ term, isForced }: TermStart, termBefore: number): boolean {
+  return isForced ?? term - termBefore >= TERM_JUMP;
+}
 
 export interface History {
   readonly end: number;
@@ -19,21 +42,15 @@ export interface History {
 }
 
 export function historyOf(all: TermStarts, logEnd: number): History {
-  const terms = all.filter(({ start }) => start < logEnd).map(({ term, start }) => ({ term, start }));
+  const terms = all.filter(({ start }) => start < logEnd);
   let end = logEnd;
   const endsInForcedEntry = (): boolean => {
     const [last, before] = [terms.at(-1), terms.at(-2)];
-    return (
-      last !== undefined && last.start === end - 1 && last.term - (before?.term ?? 0) >= TERM_JUMP && !isOnlyBase()
-    );
+    return last !== undefined && last.start === end - 1 && beginsForced(last, before?.term ?? 0) && !isOnlyBase();
   };
   const isOnlyBase = (): boolean => terms.length === 1 && end > 1;
   for (; endsInForcedEntry(); end -= 1) terms.pop();
   return { end, term: terms.at(-1)?.term ?? 0, terms: terms.slice(-TERMS_MAX), isForced: end < logEnd };
-}
-
-export function termsOf({ logStart, logStartTerm, terms }: RecoveredLog): TermStarts {
-  return logStart > 0 ? [{ term: logStartTerm, start: logStart - 1 }, ...terms] : terms;
 }
 
 /** Without the terms from `term` on. */
@@ -56,7 +73,7 @@ export function isPrefix(one: History, other: History): boolean {
 
 /** The last quorum that was forced within these terms. */
 export function forcedQuorumIn(terms: TermStarts): ForcedQuorum | null {
-  const at = terms.findLastIndex(({ term }, index) => term - (terms[index - 1]?.term ?? term) >= TERM_JUMP);
+  const at = terms.findLastIndex((each, index) => beginsForced(each, terms[index - 1]?.term ?? each.term));
   const [before, after] = [terms[at - 1], terms[at]];
   if (before === undefined || after === undefined) return null;
   return { end: offset(after.start), term: toTerm(before.term), newTerm: toTerm(after.term) };

@@ -17,11 +17,12 @@ import type { LogName } from '../salvage/copy-logs.ts';
 import { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
 import { previewDataDirectory, refusalOf } from '../start-node.ts';
 import type { SurvivorDirectory } from './directories.ts';
-import { forcedQuorumIn, historyOf, termsOf } from './history.ts';
+import { forcedQuorumIn, historyOf, termStartOf } from './history.ts';
 import type { TermStarts } from './history.ts';
 import { rescueNote } from './note.ts';
 import type { RescueNote } from './note.ts';
 import { digestOf } from './plan.ts';
+import { readTerms } from './read-terms.ts';
 import { Refusal } from './refusal.ts';
 import { summarize } from './report.ts';
 import type { DirectoryReport, LogCopy, MetadataReport } from './report.ts';
@@ -89,11 +90,11 @@ async function readStore(store: Store): Promise<Contents | string> {
     if (snapshot !== undefined) fail(describeFailure(snapshot.failure));
     const { log, image } = await replayMetadata(store, METADATA_LOG, fail);
     // A snapshot may have replaced the log that was recovered.
-    const terms = log.recovered.logEnd === image.end ? termsOf(log.recovered) : [{ term: image.term, start: 0 }];
+    const terms = log.recovered.logEnd === image.end ? await readTerms(log) : [{ term: image.term, start: 0 }];
     const logs: LogCopy[] = [];
     for (const { group, directory, flush } of store.groups) {
       const name = group === METADATA_GROUP ? null : parseLogName(directory);
-      if (name !== null) logs.push(copyOf(name, await store.openLog(group, directory, { ...PLAIN_LOG, flush })));
+      if (name !== null) logs.push(await copyOf(name, await store.openLog(group, directory, { ...PLAIN_LOG, flush })));
     }
     const { registered, attempted } = store.standing;
     return {
@@ -111,7 +112,7 @@ async function readStore(store: Store): Promise<Contents | string> {
   }
 }
 
-function copyOf(name: LogName, log: ReplicaLog): LogCopy {
+async function copyOf(name: LogName, log: ReplicaLog): Promise<LogCopy> {
   const failure = lastingFailure(log);
   if (failure?.transient !== undefined)
     throw new Refusal(describeFailure(failure), 'make it readable for this user, and repeat the command', 78);
@@ -122,7 +123,7 @@ function copyOf(name: LogName, log: ReplicaLog): LogCopy {
   return {
     ...name,
     ...{ logStart, logEnd, term: Math.max(term, lastTerm) },
-    history: historyOf(termsOf(recovered), logEnd),
+    history: historyOf(await readTerms(log), logEnd),
     matchedTerm: matched != null && logEnd >= matched.end ? matched.term : 0,
     voters: recovered.voters.at(-1)?.voters ?? null,
     holes: log.integrity.holes.map(({ base, end }) => ({ firstOffset: base, endOffset: end })),
@@ -166,7 +167,7 @@ async function scanLog(source: DamagedDirectory, name: LogName): Promise<LogCopy
   let [logEnd, bytes] = [0, 0];
   for await (const batch of source.batches(group, logDirectoryOf(name), () => undefined)) {
     const { base, end, term } = batch.position;
-    if (terms.at(-1)?.term !== term) terms.push({ term, start: base });
+    if (terms.at(-1)?.term !== term) terms.push(termStartOf(batch));
     if (isHoleMark(batch.bytes)) {
       const joined = holes.at(-1)?.endOffset === base ? holes.pop() : undefined;
       holes.push({ firstOffset: joined?.firstOffset ?? base, endOffset: end });

@@ -1,12 +1,13 @@
 /** Makes one plan from the reports of all survivors. Pure. */
 import type { NodeId } from '../../../raft/index.ts';
-import { ID_MARGINS, mayLoseRecords, TERM_JUMP } from '../../cluster/metadata/index.ts';
-import { FeatureLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
-import { chooseMetadata } from './choose-metadata.ts';
+import { ID_MARGINS, TERM_JUMP } from '../../cluster/metadata/index.ts';
+import { THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
+import { chooseMetadata, wereRescuedSeparately } from './choose-metadata.ts';
 import { historyBefore, historyOf } from './history.ts';
+import { assertPlan } from './invariants.ts';
 import { planPartition } from './plan-partition.ts';
 import type { Holder } from './plan-partition.ts';
-import type { PlannedPartition, RescuePlan } from './plan.ts';
+import type { RescuePlan } from './plan.ts';
 import { Refusal } from './refusal.ts';
 import type { DirectoryReport, LogCopy, MetadataReport, PartitionReport } from './report.ts';
 
@@ -42,8 +43,7 @@ export function makePlan(reports: readonly DirectoryReport[], metadataOf?: numbe
   );
   const partitions = [...records].flatMap(([key, [place, record]]) => {
     const holders = holdersOf(place, record, survivors, copies.get(key) ?? [], metadata);
-    const usable = holders.filter(({ node }) => featureLevel >= FeatureLevel.V8 || record.replicas.includes(node));
-    return planPartition(place, record, usable, isForced) ?? [];
+    return planPartition(place, record, holders, isForced) ?? [];
   });
   const bestOf = new Map(partitions.map((each) => [keyOf(each), each.best]));
   const setAside = [...copies].flatMap(([key, held]) =>
@@ -59,7 +59,7 @@ export function makePlan(reports: readonly DirectoryReport[], metadataOf?: numbe
   const { end, term } = metadata.history;
   // One term for the snapshot of salvaged metadata, and one for the other survivors' voters entries.
   const newTerm = isForced ? Math.max(...reports.map((each) => each.metadata.term)) + TERM_JUMP + 2 : 0;
-  return {
+  const plan: Omit<RescuePlan, 'id'> = {
     kind: 'plan',
     version: 1,
     number: Math.max(...reports.map((each) => each.metadata.rescues)) + 1,
@@ -68,12 +68,21 @@ export function makePlan(reports: readonly DirectoryReport[], metadataOf?: numbe
     metadata: { node: newest.node, end, term, missing: metadata.missing, isForced, newTerm },
     survivors: survivors.map((each) => plannedSurvivor(each, setAside)),
     lostNodes,
-    addresses: metadata.brokers.map(({ node, peer }) => ({ node, ...peer })),
+    addresses: metadata.brokers.map(({ node, machine, peer }) => ({
+      node,
+      ...peer,
+      ...(machine !== node && { machine }),
+    })),
     ...{ partitions, recreated, setAside },
     unknown: unknowns(metadata, survivors, isForced, diverged),
     nodesNeededForWrites: [...records.values()].reduce((most, [, each]) => Math.max(most, lacking(each, nodes)), 0),
-    remainingCommands: featureLevel >= FeatureLevel.V8 ? [] : remainingCommands(featureLevel, partitions, isForced),
   };
+  assertPlan(
+    plan,
+    survivors,
+    survivors.filter(({ node }) => !diverged.includes(node)),
+  );
+  return plan;
 }
 
 function refuseMixed(reports: readonly DirectoryReport[]): void {
@@ -92,6 +101,12 @@ function refuseMixed(reports: readonly DirectoryReport[]): void {
       throw new Refusal(
         `node ${one.node} belongs to cluster ${clusterId}, and node ${stranger.node} to cluster ${stranger.metadata.clusterId}`,
         'pass the directories of one cluster',
+      );
+    const rival = reports.find((other) => wereRescuedSeparately(one, other));
+    if (rival !== undefined)
+      throw new Refusal(
+        `nodes ${one.node} and ${rival.node} were rescued separately and have both run since, so their logs cannot be merged`,
+        'pass the directories of one side. Move those of the other side away, and start their nodes empty with `join`',
       );
   }
 }
@@ -201,36 +216,4 @@ function unknowns(
     salvaged.length > 0 &&
       `The salvaged logs of node ${salvaged.join(', ')} may have had later records, and may show records that were deleted or never acknowledged.`,
   ].filter((line) => line !== false);
-}
-
-function remainingCommands(
-  level: number,
-  partitions: readonly PlannedPartition[],
-  isForced: boolean,
-): readonly string[] {
-  const named = (each: PlannedPartition): string => `${each.topic} ${each.partition}`;
-  const elects = isForced || partitions.some(({ needsElection }) => needsElection);
-  const withoutReplica = partitions.filter(({ best }) => best === null);
-  const needsUpgrade =
-    level < FeatureLevel.V2 ||
-    (level < FeatureLevel.V6 && withoutReplica.some((each) => each.replication === 'quorum'));
-  const late = 'once the empty nodes serve';
-  return [
-    ...(elects
-      ? ['flotilla cluster elect --unclean  # once all survivors serve, and before any empty node starts']
-      : []),
-    ...(needsUpgrade ? [`flotilla cluster upgrade  # ${late}`] : []),
-    ...withoutReplica.map((each) => `flotilla partition elect ${named(each)} --unclean  # ${late}`),
-    ...(partitions.some(({ needsRepair }) => needsRepair) ? ['flotilla partition verify --repair'] : []),
-    ...partitions.flatMap((each) =>
-      each.damaged.length > 0
-        ? `flotilla partition recover ${named(each)} --accept-loss  # if it is still damaged`
-        : [],
-    ),
-    ...(partitions.some(mayLoseRecords)
-      ? [
-          'flotilla group seek GROUP --topic TOPIC --partition N --to end  # before new writes, for each offset beyond the end of its partition',
-        ]
-      : []),
-  ];
 }

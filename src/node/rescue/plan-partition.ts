@@ -91,8 +91,13 @@ function bestCopy(record: PartitionReport, holders: readonly Holder[]): Holder |
     if (record.replication === 'quorum') return log.history.term;
     return Math.max(log.history.term, log.matchedTerm, record.eligible.includes(node) ? record.leaderTerm : 0);
   };
-  const rank = ({ log }: Holder): number =>
-    Math.max(0, ...holders.filter((other) => isPrefix(other.log.history, log.history)).map(ownRank));
+  // A log knows only its latest terms, so a prefix of its prefix may not look like its own.
+  const ranks = new Map<Holder, number>();
+  for (const holder of holders.toSorted((left, right) => left.log.history.end - right.log.history.end)) {
+    const prefixes = holders.filter((other) => isPrefix(other.log.history, holder.log.history));
+    ranks.set(holder, Math.max(0, ...prefixes.map((other) => ranks.get(other) ?? ownRank(other))));
+  }
+  const rank = (holder: Holder): number => ranks.get(holder) ?? 0;
   const preference = ({ node }: Holder): number =>
     record.replicas.includes(node) ? record.replicas.indexOf(node) : 1e9;
   const firstOffset = ({ log }: Holder): number => log.history.terms[0]?.start ?? 0;

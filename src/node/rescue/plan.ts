@@ -17,8 +17,8 @@ export interface RescuePlan {
   readonly metadata: PlannedMetadata;
   readonly survivors: readonly PlannedSurvivor[];
   readonly lostNodes: readonly NodeId[];
-  /** The registered peer addresses. */
-  readonly addresses: readonly ({ readonly node: NodeId } & Endpoint)[];
+  /** The registered peer addresses. A machine's further workers name its first one. */
+  readonly addresses: readonly ({ readonly node: NodeId; readonly machine?: NodeId } & Endpoint)[];
   /** Those that need a step, or may lose records. */
   readonly partitions: readonly PlannedPartition[];
   /** Logs whose partitions were created in the missing metadata. */
@@ -29,8 +29,6 @@ export interface RescuePlan {
   readonly unknown: readonly string[];
   /** How many empty nodes must join before every partition accepts `acks=all`. */
   readonly nodesNeededForWrites: number;
-  /** Empty if the cluster finishes by itself. */
-  readonly remainingCommands: readonly string[];
 }
 
 export interface PlannedMetadata {
@@ -85,6 +83,11 @@ export function emptySurvivors({ survivors, addresses }: RescuePlan): readonly N
   return survivors.flatMap(({ node, damage, metadataEnd }) =>
     damage === null && metadataEnd === 0 && !addresses.some((each) => each.node === node) ? node : [],
   );
+}
+
+/** The `node.id` of each machine that has one of `nodes`. */
+export function machinesOf({ addresses }: RescuePlan, nodes: readonly NodeId[]): readonly NodeId[] {
+  return [...new Set(nodes.map((node) => addresses.find((each) => each.node === node)?.machine ?? node))];
 }
 
 type Hasher = Pick<Ports, 'crypto'>;

@@ -61,6 +61,8 @@ export interface MetadataReport {
   readonly featureLevel: number;
   /** The number of the last rescue, or 0. */
   readonly rescues: number;
+  /** The nodes that it counted as lost. */
+  readonly lostInRescue?: readonly NodeId[];
   readonly voters: readonly Voter[];
   readonly assignedVoters: readonly NodeId[];
   readonly brokers: readonly BrokerReport[];
@@ -119,5 +121,6 @@ export function summarize(
       };
     }),
   }));
-  return { clusterId, featureLevel, rescues: image.rescue?.number ?? 0, voters, assignedVoters, brokers, topics };
+  const rescues = { rescues: image.rescue?.number ?? 0, ...(image.rescue && { lostInRescue: image.rescue.lost }) };
+  return { clusterId, featureLevel, ...rescues, voters, assignedVoters, brokers, topics };
 }

@@ -11,7 +11,7 @@ import { DamagedDirectory, DirectoryReplacement, logsPath } from '../../../stora
 import { workerNodeId } from '../../config/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
-import { isListening } from '../recover-quorum.ts';
+import { isListening } from '../is-listening.ts';
 import { SalvagedMetadata } from '../salvage/salvaged-metadata.ts';
 import type { StartRefused } from '../start-node.ts';
 import { applyBySalvage, applyInPlace } from './apply-plan.ts';

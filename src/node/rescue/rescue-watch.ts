@@ -9,7 +9,6 @@ import type { MetadataGroup } from '../../cluster/metadata-log/index.ts';
 import { isBeyond, isLive, machineOf, runningRescue } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Rescue, RescuedPartition } from '../../cluster/metadata/index.ts';
 import type { GapRecovery } from '../../partition/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { ClusterNodeOptions } from '../node-options.ts';
 import { forcedQuorumIn } from './history.ts';
 import { rescueNote, setRescueNote } from './note.ts';
@@ -56,7 +55,7 @@ export class RescueWatch {
   /** What the controller records first. */
   planned(): Rescue | null {
     const plan = this.#note?.plan;
-    if (plan === undefined || plan.featureLevel < FeatureLevel.V8) return null;
+    if (plan === undefined) return null;
     const [awaited, lost] = [plan.survivors.map(({ node }) => node), plan.lostNodes];
     const partitions = plan.partitions.map(
       ({
@@ -101,7 +100,9 @@ export class RescueWatch {
   waitsFor(image: MetadataImage): readonly string[] {
     const voter = this.#note?.plan?.metadata;
     if (voter?.isForced === true && this.#node.metadataLeader === null && voter.node !== this.#node.options.config.node)
-      return [`the rescue waits for node ${voter.node}, which has the newest metadata: start it`];
+      return [
+        `the rescue waits for node ${voter.node}, which has the newest metadata: start it, with the same plan applied`,
+      ];
     const rescue = runningRescue(image);
     if (rescue === null) return [];
     const missing = missingSurvivors(image, rescue);
@@ -112,9 +113,12 @@ export class RescueWatch {
     const worker = rescue.vacant.find(
       (node) => machineOf(image, node) !== node && isLive(image.brokers.get(machineOf(image, node))),
     );
+    const machines = [...new Set(rescue.vacant.map((node) => machineOf(image, node)))].filter(
+      (machine) => !isLive(image.brokers.get(machine)),
+    );
     return [
-      rescue.vacant.length > 0 &&
-        `the rescue waits for an empty node in place of ${rescue.vacant.length > 1 ? 'each of ' : ''}${nodesText(rescue.vacant)}`,
+      machines.length > 0 &&
+        `the rescue waits for an empty node in place of ${machines.length > 1 ? 'each of ' : ''}${nodesText(machines)}`,
       worker !== undefined &&
         `node ${machineOf(image, worker)} runs without its worker ${worker}: raise its workers setting, or run \`flotilla node decommission ${worker}\``,
       rescue.retiring.length > 0 && `the rescue is removing ${nodesText(rescue.retiring)}`,

@@ -18,7 +18,7 @@ import { formatAddress } from '../../platform/ports/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { resetLog } from '../../replication/replica/index.ts';
 import { METADATA_LOG } from '../node-groups.ts';
-import { isListening, refused } from '../recover-quorum.ts';
+import { isListening } from '../is-listening.ts';
 import { setRescueNote } from '../rescue/note.ts';
 import { openDataDirectory } from '../start-node.ts';
 import type { StartRefused } from '../start-node.ts';
@@ -162,6 +162,10 @@ function wrongMetadata(
     : refused(`node ${node} has no peer from which it could copy the metadata`, 'add --new-quorum');
 }
 
+function refused(message: string, next: string): StartRefused {
+  return { kind: 'refused', exitCode: 65, message, next };
+}
+
 /** A second quorum beside one that still runs would split the cluster. */
 async function runningNode(
   config: NodeConfig,
@@ -175,7 +179,7 @@ async function runningNode(
   return refused(`node ${running.node} accepts connections at ${formatAddress(running.peer)}`, 'stop it first');
 }
 
-/** As in `cluster recover`, the jump of the term makes the first controller move all counters. */
+/** The jump of the term makes the first controller move all counters. */
 export async function foundQuorum(
   store: Store,
   found: MetadataImage,
@@ -194,5 +198,9 @@ export async function foundQuorum(
     encodeImage({ ...found, ...last, nextProducerId }),
   );
   await new Promise<void>((durable) => resetLog(log, meta, durable));
-  await forceVoters(log, term(newTerm), [{ node, directory }], clock.wallNow());
+  await forceVoters(
+    log,
+    { term: term(newTerm), voter: { node, directory }, featureLevel: found.featureLevel },
+    clock.wallNow(),
+  );
 }

@@ -4,9 +4,18 @@ import type { NodeId } from '../../../raft/index.ts';
 import { isHoleMark, readRecords, refuseCompressed } from '../../../storage/batch/index.ts';
 import type { DamagedDirectory, StoredBatch } from '../../../storage/index.ts';
 import { METADATA_DIRECTORY } from '../../cluster/metadata-log/index.ts';
-import { applyRecords, decodeImage, decodeRecord, emptyImage, withVoters } from '../../cluster/metadata/index.ts';
+import {
+  applyRecords,
+  decodeImage,
+  decodeRecord,
+  emptyImage,
+  forcesQuorum,
+  withVoters,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition } from '../../cluster/metadata/index.ts';
 import { controlOf } from '../../replication/replica/index.ts';
+import { termStartOf } from '../rescue/history.ts';
+import type { TermStart } from '../rescue/history.ts';
 import type { LogName, MissingRange, SalvagedLog } from './copy-logs.ts';
 
 /** Nothing may be deleted before an operator has set the topic's real configuration. */
@@ -21,7 +30,7 @@ export class SalvagedMetadata {
   readonly recreatedTopics: string[] = [];
   readonly removedTopicIds = new Set<string>();
   /** The term of the snapshot's last record, and where each later term begins. */
-  readonly terms: { readonly term: number; readonly start: number }[] = [];
+  readonly terms: TermStart[] = [];
 
   /** The copies fill each other's holes. Records that were never committed may be included. `ends` limit the sources' logs. */
   static async read(sources: readonly DamagedDirectory[], ends: readonly number[] = []): Promise<SalvagedMetadata> {
@@ -102,12 +111,15 @@ export class SalvagedMetadata {
     });
   }
 
-  #applyBatch({ position: { base, end, term: inTerm }, bytes }: StoredBatch): void {
+  #applyBatch(batch: StoredBatch): void {
+    const [{ base, end, term: inTerm }, { bytes }] = [batch.position, batch];
     if (base < this.image.end || inTerm < this.image.term) return;
     if (base > this.image.end) this.missing.push({ firstOffset: this.image.end, endOffset: base });
-    if (inTerm > this.image.term) this.terms.push({ term: inTerm, start: base });
+    if (inTerm > this.image.term)
+      this.terms.push(base > this.image.end ? { term: inTerm, start: base } : termStartOf(batch));
     const [control, read] = [controlOf(bytes), readRecords(bytes, refuseCompressed, bytes.length)];
-    if (control?.kind === 'voters') this.image = withVoters(this.image, control.voters, inTerm);
+    if (control?.kind === 'voters')
+      this.image = withVoters(this.image, control.voters, forcesQuorum(this.image, control, inTerm));
     this.image = { ...this.image, end: base, term: inTerm };
     if (read.kind === 'refused') this.skippedRecords += end - base;
     else if (!read.header.control) for (const { value } of read.records) this.#applyStored(value);

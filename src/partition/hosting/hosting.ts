@@ -433,9 +433,12 @@ export class Hosting {
     if (step === null) return false;
     const fields = { topic: topic.name, partition: entry.record.index, step: step.kind, end: log.logEnd };
     sink.log('warn', 'resetting a replica after an unclean election', fields);
+    const featureLevel = this.#image?.featureLevel ?? 0;
     await Promise.race([
       new Promise<void>((resolve) => (entry.stopWaiting = resolve)),
-      step.kind === 'quarantine' ? quarantineRecords(log) : forceVoters(log, step.term, [self], hooks.wallNow()),
+      step.kind === 'quarantine'
+        ? quarantineRecords(log)
+        : forceVoters(log, { term: step.term, voter: self, featureLevel }, hooks.wallNow()),
     ]);
     if (!isUsable()) return false;
     const closed = step.kind === 'quarantine' ? store.deleteLog(group) : store.closeLog(group);

@@ -12,6 +12,7 @@ import type { Term, Voter } from '../../../raft/index.ts';
 import type { ReplicaLog } from '../../../storage/index.ts';
 import { partitionVoters } from '../../cluster/metadata/index.ts';
 import type { Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { buildControl } from '../../replication/replica/index.ts';
 
 export type ResetStep = { readonly kind: 'force-voters'; readonly term: Term } | { readonly kind: 'quarantine' };
@@ -30,10 +31,26 @@ export function resetStep(record: PartitionRecord, self: Voter, log: ReplicaLog)
   return logEnd > 0 && hardState.term < term ? { kind: 'quarantine' } : null;
 }
 
-/** Appends a voters entry to a log that no replica is using. Resolves when it is durable, and never if the log fails. */
-export function forceVoters(log: ReplicaLog, term: Term, voters: readonly Voter[], wallNow: number): Promise<void> {
+interface ForcedEntry {
+  readonly term: Term;
+  /** The only voter. */
+  readonly voter: Voter;
+  /** Of the cluster. */
+  readonly featureLevel: number;
+}
+
+/** Appends a forced voters entry to a log that no replica is using. Resolves when it is durable, and never if the log fails. */
+export function forceVoters(
+  log: ReplicaLog,
+  { term, voter, featureLevel }: ForcedEntry,
+  wallNow: number,
+): Promise<void> {
   const base = log.logEnd;
-  const control = { kind: 'voters', voters } as const;
+  const control = {
+    kind: 'voters',
+    voters: [voter],
+    ...(featureLevel >= FeatureLevel.V9 && { isForced: true as const }),
+  } as const;
   const position = { base, end: offset(base + 1), term, bytes: byteCount(0), control };
   const bytes = buildControl(position, wallNow);
   const append = [{ position: { ...position, bytes: byteCount(bytes.length) }, bytes }];

@@ -41,26 +41,28 @@ export function keepable(batch: Buffer, pool: ReceiveBuffers | null): Buffer {
 /** Puts base offset and term into a batch, in place; its CRC stays right. */
 export const stampBatch = stamp;
 
-export function encodeVoters(voters: readonly Voter[]): Buffer {
-  return Buffer.from(JSON.stringify(voters.map(({ node, directory }) => ({ node, directory }))));
+/** The body is a list, so each voter carries the mark of a forced entry. */
+export function encodeVoters(voters: readonly Voter[], forced?: true): Buffer {
+  return Buffer.from(JSON.stringify(voters.map(({ node, directory }) => ({ node, directory, forced }))));
 }
 
-function decodeVoters(body: Uint8Array): readonly Voter[] {
-  const voters = JSON.parse(Buffer.from(body).toString()) as readonly {
+function decodeVoters(body: Uint8Array): Control {
+  const stored = JSON.parse(Buffer.from(body).toString()) as readonly {
     readonly node: number;
     readonly directory: string;
+    readonly forced?: true;
   }[];
-  return voters.map(({ node, directory }) => ({ node: nodeId(node), directory: directoryId(directory) }));
+  const voters = stored.map(({ node, directory }) => ({ node: nodeId(node), directory: directoryId(directory) }));
+  return { kind: 'voters', voters, ...(stored[0]?.forced === true && { isForced: true }) };
 }
 
 /** What a batch says to the core: null unless it is one of the core's own. `batch` has been checked. */
 export function controlOf(batch: Uint8Array, header: BatchHeader = readBatchHeader(batch)): Control | null {
   if (!header.control) return null;
-  if (marksHole(header) && batch.length > BATCH_HEADER_SIZE)
-    return { kind: 'voters', voters: decodeVoters(batch.subarray(BATCH_HEADER_SIZE)) };
+  if (marksHole(header) && batch.length > BATCH_HEADER_SIZE) return decodeVoters(batch.subarray(BATCH_HEADER_SIZE));
   const record = readControlBatch(batch)?.[0];
   if (record?.type === 'leader-change') return { kind: 'no-op' };
-  if (record?.type === 'voters') return { kind: 'voters', voters: decodeVoters(record.body) };
+  if (record?.type === 'voters') return decodeVoters(record.body);
   return null;
 }
 
@@ -69,7 +71,7 @@ const NO_OP_BODY = new Uint8Array(2);
 /** The control batch for `position`, stamped. `wallNow` in milliseconds since 1970. */
 export function buildControl(position: BatchPosition, wallNow: number): Buffer {
   const { control } = position;
-  const body = control?.kind === 'voters' ? encodeVoters(control.voters) : NO_OP_BODY;
+  const body = control?.kind === 'voters' ? encodeVoters(control.voters, control.isForced) : NO_OP_BODY;
   const batch = buildControlBatch({
     type: control?.kind === 'voters' ? 'voters' : 'leader-change',
     body,

@@ -1,10 +1,8 @@
 /** `npm run task -- backup-restore`: follows both backup procedures of docs/operate/backup.md on real processes. */
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
-import { runCommand } from '../command.ts';
-import { until } from '../deadline.ts';
 import { readAll, withAdmin, withProducer } from '../stock-client.ts';
-import { PATIENCE_MS, withFleet } from './fleet.ts';
+import { withFleet } from './fleet.ts';
 
 const IDS = [1, 2, 3];
 const TOPICS = ['isr', 'quorum'];
@@ -70,13 +68,7 @@ async function oneNode(fleet) {
     quorums.map(({ log }) => log),
     ['metadata', 'quorum-0'],
   );
-  await fleet.start(2);
-  await until('the lost nodes are fenced', PATIENCE_MS, async () => {
-    const { stdout } = await runCommand(['cluster', 'status', '-b', fleet.nodes.bootstrap.join(), '-o', 'json']);
-    return JSON.parse(stdout).brokers.every(({ node, fenced }) => fenced === (node !== 2));
-  });
-  await fleet.cli('cluster elect --unclean');
-  for (const id of [1, 3]) await fleet.start(id);
+  for (const id of [2, 1, 3]) await fleet.start(id);
   await fleet.healthy();
   await write(fleet, 'third');
   await verify(fleet, ['first', 'second', 'third']);

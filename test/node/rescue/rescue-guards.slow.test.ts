@@ -178,3 +178,13 @@ it('empty nodes that were started before the rescue take the place of the lost o
   expect(new Set(cluster.image().voters.map(({ node }) => node))).toEqual(new Set([1, 4, 5]));
   for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early']);
 });
+
+it('a node whose rescue was interrupted asks for it to be repeated', async () => {
+  const disaster = await Disaster.ofThree();
+  await disaster.stop();
+  await disaster.offline([1], ([{ ports }]) => ports.disk.makeDirectory('/data/rescue/building'));
+  expect(await disaster.cluster.wait(disaster.cluster.tryStart(1))).toMatchObject({
+    message: 'a rescue of /data was interrupted',
+    next: expect.stringContaining('repeat the `flotilla cluster rescue` command'),
+  });
+});

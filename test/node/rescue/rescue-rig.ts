@@ -8,6 +8,14 @@ import { NodeView } from '../../../src/protocols/http/index.ts';
 
 export const MODES = { orders: {}, ledger: { replication: 'quorum' } };
 
+/** Applies one plan to these stopped nodes. A simulated worker has a disk of its own. */
+export async function rescueNodes(cluster: SimCluster, nodes: readonly number[]): Promise<void> {
+  const settings = ['journal.file.bytes=262144'];
+  const sources = nodes.map((node) => ({ ports: cluster.machine(node).ports(), directory: '/data', settings }));
+  expect(await cluster.wait(rescueCluster(sources, { apply: true }))).toMatchObject({ applied: true });
+  for (const node of nodes) cluster.machine(node).kill();
+}
+
 export class Disaster {
   readonly cluster: SimCluster;
   #clients = 0;

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { removeTreeAtRest } from '../../../chaos/sim/index.ts';
+import { planText } from '../../../src/cli/commands/rescue-text.ts';
 import { mayLoseRecords } from '../../../src/cluster/metadata/index.ts';
-import { recoverQuorum, reportDirectories, rescueCluster, salvageMachine } from '../../../src/node/index.ts';
+import { reportDirectories, rescueCluster, salvageMachine } from '../../../src/node/index.ts';
 import { Disaster, MODES } from './rescue-rig.ts';
 
 /** Node 1 has missed a record, a new topic and a deletion. */
@@ -41,14 +42,15 @@ it('continues with the damaged nodes, which are newer than the one that starts',
     lostNodes: [],
     setAside: [{ node: 1, topic: 'erased' }],
     nodesNeededForWrites: 0,
-    remainingCommands: [],
   });
   const applied = await disaster.rescue([1, 2, 3]);
   expect(await disaster.rescue([1, 2, 3])).toEqual(applied);
 
   await disaster.cluster.wait(disaster.cluster.start(1));
   await disaster.cluster.run(3000);
-  expect(disaster.reasons(1)).toContain('the rescue waits for node 2, which has the newest metadata: start it');
+  expect(disaster.reasons(1)).toContain(
+    'the rescue waits for node 2, which has the newest metadata: start it, with the same plan applied',
+  );
   await disaster.start(2);
   await disaster.cluster.run(40_000);
   expect(disaster.reasons(1).join()).toContain('the rescue waits for node 3 to start');
@@ -198,8 +200,7 @@ async function salvage(disaster, node, request = {}) {
 async function recoveredOnStaleNode() {
   const disaster = await withStaleNode();
   disaster.damage(2, 3);
-  const request = { survivors: [1], apply: true };
-  await disaster.offline([1], ([{ ports }]) => recoverQuorum(disaster.cluster.config(1), ports, request));
+  await disaster.rescue([1]);
   return disaster;
 }
 
@@ -230,24 +231,6 @@ it('a salvaged node that accepts the loss of its metadata quarantines the logs t
   await disaster.start(1, 2);
   await disaster.cluster.run(1000);
   expect(disaster.quarantined(2)).toContain('<invoice>');
-});
-
-it('below feature level 8, the printed commands finish it', async () => {
-  const disaster = await withStaleNode({ settings: ['feature.level.initial=7'] });
-  disaster.damage(2);
-  disaster.lose(3);
-  expect((await disaster.rescue([1, 2])).message).toBe('/data no longer says which node it belongs to');
-  const withIds = (sources) => sources.map((source, at) => ({ ...source, node: at + 1 }));
-  const { plan } = await disaster.offline([1, 2], (sources) => rescueCluster(withIds(sources), { apply: true }));
-  expect(plan.remainingCommands[0]).toContain('flotilla cluster elect --unclean');
-  await disaster.start(1, 2);
-  await disaster.cluster.run(5000);
-  for (const topic of ['orders', 'invoices'])
-    if (disaster.cluster.record(topic, 0).leader === null)
-      await disaster.cluster.wait(disaster.admin().electLeader(topic, 0, 'unclean'));
-  await disaster.start(3);
-  await expectNothingLost(disaster);
-  expect(disaster.cluster.image().rescue).toBeUndefined();
 });
 
 it('records that were trimmed do not return with a salvaged segment', async () => {
@@ -376,4 +359,40 @@ it('a plan does not read the checkpointed records of a directory that starts', a
   });
   expect(readBytes).toBeGreaterThan(0);
   expect(readBytes).toBeLessThan(200_000);
+});
+
+it('a new machine takes over with all its workers, and the plan and the status count machines', async () => {
+  // Machine N has the workers N and N + 4.
+  const disaster = new Disaster({ nodes: 8, workers: 2, voters: 3 });
+  const { cluster } = disaster;
+  await disaster.start(1, 2, 3, 5, 6, 7);
+  await disaster.create('first', [1, 2, 3]);
+  await disaster.create('second', [5, 6, 7]);
+  await disaster.stop();
+  disaster.lose(1, 5, 3, 7);
+  const plan = await disaster.rescue([2, 6]);
+  const text = planText({ plan, applied: true }, { planFile: undefined, upCommand: null });
+  expect(text).toContain('Start node 2 with');
+  expect(text).toContain('in place of each of nodes 1 and 3, with as many workers');
+  expect(text).toContain('Warning: this plan counts nodes 1 and 3 as lost');
+  await disaster.start(2, 6);
+  await cluster.run(2000);
+  expect(disaster.reasons()).toContain('the rescue waits for an empty node in place of each of nodes 1 and 3');
+  await disaster.start(4);
+  await cluster.run(5000);
+  await disaster.start(8);
+  await cluster.run(2000);
+  expect(['first', 'second'].map((topic) => cluster.record(topic, 0).replicas[0])).toEqual([4, 8]);
+});
+
+it('a new machine with fewer workers takes over after a wait', async () => {
+  const disaster = new Disaster({ nodes: 6, workers: 2, voters: 2 });
+  await disaster.start(1, 2, 4, 5);
+  await disaster.create('orders', [4, 5]);
+  await disaster.stop();
+  disaster.lose(1, 4);
+  await disaster.rescue([2, 5]);
+  await disaster.start(2, 5, 3);
+  await disaster.cluster.run(32_000);
+  expect(disaster.cluster.record('orders', 0).replicas).toEqual([3, 5]);
 });

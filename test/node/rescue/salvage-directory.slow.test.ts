@@ -3,9 +3,10 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { copyAtRest, overwriteAtRest, removeAtRest, removeTreeAtRest } from '../../../chaos/sim/index.ts';
 import { AdminClient, Producer } from '../../../src/client/index.ts';
-import { recoverQuorum, salvageMachine } from '../../../src/node/index.ts';
+import { salvageMachine } from '../../../src/node/index.ts';
 import { NodeView } from '../../../src/protocols/http/index.ts';
 import { scanSegmentBytes } from '../../../storage/segment/batch-scan.ts';
+import { rescueNodes } from './rescue-rig.ts';
 
 const TOPICS = { orders: {}, ledger: { replication: 'quorum' } };
 const VALUES = Array.from({ length: 6 }, (_, at) => `<value-${at}>`);
@@ -115,8 +116,7 @@ it('two nodes join a recovered survivor', async () => {
   const cluster = await written(3);
   await cluster.run(100);
   for (const node of cluster.numbers()) cluster.kill(node);
-  await cluster.wait(recoverQuorum(cluster.config(3), cluster.machine(3).ports(), { survivors: [3], apply: true }));
-  cluster.machine(3).kill();
+  await rescueNodes(cluster, [3]);
   for (const node of [1, 2]) await salvage(cluster, node);
   await expectAllBack(cluster);
 });

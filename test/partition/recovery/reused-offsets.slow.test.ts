@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { AdminClient, GroupAdmin, openClient, Producer, ReassignmentAdmin } from '../../../src/client/index.ts';
-import { recoverQuorum } from '../../../src/node/index.ts';
+import { rescueNodes } from '../../node/rescue/rescue-rig.ts';
 import { checkConsumers } from '../../../src/operations/index.ts';
 
 /** The groups' offsets are on node 1 alone. */
@@ -144,11 +144,7 @@ it('a recovery lowers the commits of a quorum partition whose survivor was behin
   cluster.kill(2);
   await commit('g', await send(45));
   for (const node of [1, 3, 4, 5]) cluster.kill(node);
-  for (const node of [1, 2]) {
-    const machine = cluster.machine(node);
-    await cluster.wait(recoverQuorum(cluster.config(node), machine.ports(), { survivors: [1, 2], apply: true }));
-    machine.kill();
-  }
+  await rescueNodes(cluster, [1, 2]);
   await restart(1, 2);
   await send(80);
   // Only the recovery's voters entry lies between.

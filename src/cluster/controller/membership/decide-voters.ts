@@ -88,7 +88,7 @@ function assigned(
 
 /**
  * The node that is assigned in place of a removed one. If the removed node has no vote, this is a node that votes without being
- * assigned, as the survivors of `cluster recover` do: it would otherwise lose its vote. The vote of a drained node goes to an observer.
+ * assigned, as the survivor of a forced quorum does: it would otherwise lose its vote. The vote of a drained node goes to an observer.
  */
 function successorOf(image: MetadataImage, node: NodeId, others: readonly NodeId[]): NodeId | undefined {
   const voting = image.voters.map((voter) => voter.node);

@@ -59,6 +59,8 @@ export interface AdvanceRescue {
   readonly kind: 'advance-rescue';
   readonly controller: NodeId;
   readonly repaired?: { readonly topicId: string; readonly partition: number };
+  /** The new machines that are not expected to start more workers. */
+  readonly settled?: readonly NodeId[];
 }
 
 export const ADVANCE_RESCUE: InternalEntry<AdvanceRescue> = {
@@ -68,7 +70,7 @@ export const ADVANCE_RESCUE: InternalEntry<AdvanceRescue> = {
 
 export function decideAdvanceRescue(
   image: MetadataImage,
-  { repaired }: AdvanceRescue,
+  { repaired, settled = [] }: AdvanceRescue,
   context: DecisionContext,
 ): Decision<null> {
   const rescue = runningRescue(image);
@@ -88,7 +90,7 @@ export function decideAdvanceRescue(
   });
   const step = hasChanged
     ? { records, rescue: { ...rescue, awaited: [], partitions } }
-    : replaceLostNodes(image, rescue, context);
+    : replaceLostNodes(image, rescue, settled, context);
   if (step === null) return { records: [], answer: null };
   return { records: [...step.records, { kind: 'rescue-set', rescue: step.rescue }], answer: null };
 }

@@ -18,7 +18,12 @@ interface Step {
 type Successors = ReadonlyMap<NodeId, NodeId>;
 
 /** Null: nothing can be done now. */
-export function replaceLostNodes(image: MetadataImage, rescue: Rescue, context: DecisionContext): Step | null {
+export function replaceLostNodes(
+  image: MetadataImage,
+  rescue: Rescue,
+  settled: readonly NodeId[],
+  context: DecisionContext,
+): Step | null {
   const { brokers, assignedVoters } = image;
   const hasReplicas = (node: NodeId): boolean =>
     [...image.topicsById.values()].some(({ partitions }) => partitions.some(({ replicas }) => replicas.includes(node)));
@@ -31,10 +36,15 @@ export function replaceLostNodes(image: MetadataImage, rescue: Rescue, context: 
     const { records } = decideUnregisterBroker(image, { kind: 'unregister-broker', node }, context);
     if (records.length > 0) return { records, rescue };
   }
-  return replaceMachine(image, rescue, context);
+  return replaceMachine(image, rescue, settled, context);
 }
 
-function replaceMachine(image: MetadataImage, rescue: Rescue, { sessionAlive }: DecisionContext): Step | null {
+function replaceMachine(
+  image: MetadataImage,
+  rescue: Rescue,
+  settled: readonly NodeId[],
+  { sessionAlive }: DecisionContext,
+): Step | null {
   const isStarting = (node: NodeId): boolean => {
     const broker = image.brokers.get(node);
     return broker !== undefined && sessionAlive(node, broker.incarnation);
@@ -46,6 +56,7 @@ function replaceMachine(image: MetadataImage, rescue: Rescue, { sessionAlive }: 
   const machine = machineOf(image, first);
   const replaced = rescue.vacant.filter((node) => machineOf(image, node) === machine);
   const workers = live.filter((node) => machineOf(image, node) === newcomer);
+  if (workers.length < replaced.length && !settled.includes(newcomer)) return null;
   const successors = new Map(replaced.map((node, at) => [node, workers[at % workers.length] ?? newcomer]));
   const records: MetadataRecord[] = [...image.topicsById.values()].flatMap(({ partitions }) =>
     partitions.flatMap((partition) =>

@@ -52,8 +52,8 @@ export const disasters = fc
     interruptedAfterMs: fc.option(fc.nat(300), { freq: 2 }),
     usesNewIds: fc.boolean(),
     usesReports: fc.boolean(),
-    /** At feature level 7, the plan prints commands. */
-    isOlderRelease: fc.constantFrom(false, false, false, true),
+    /** The cluster has not raised its level, so its forced voters entries have no mark. */
+    isAtFloor: fc.constantFrom(false, false, false, true),
   })
   .filter(({ fates }) => fates.some(({ disk }) => disk !== 'gone'));
 

@@ -62,7 +62,7 @@ it('notices a plan that picks stale metadata', async () => {
   const topic = { isQueue: false, replication: 'isr', replicas: 3, createdIn: 0, deletedIn: 2, isRecreated: false };
   const disaster = {
     ...{ seed: 1, observers: 0, hasAutopilot: false, leavesTransactionOpen: false, crashAfterMs: null },
-    ...{ interruptedAfterMs: null, usesNewIds: false, usesReports: true, isOlderRelease: false },
+    ...{ interruptedAfterMs: null, usesNewIds: false, usesReports: true, isAtFloor: false },
     fates: [
       { ...fate, staleFrom: 1 },
       { ...fate, disk: 'damaged' },

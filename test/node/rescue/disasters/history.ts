@@ -4,6 +4,7 @@ import { AdminClient, ClientError, GroupAdmin, openClient, Producer } from '../.
 import type { KafkaClient } from '../../../../src/client/index.ts';
 import type { MetadataImage } from '../../../../src/cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
+import { FLOOR_LEVEL } from '../../../../src/platform/feature-level/index.ts';
 import { upsertion } from '../../../security/sasl-cluster.ts';
 import { TransactionalClient } from '../../../rigs/transactional-client.ts';
 import { ROUNDS } from './disaster.ts';
@@ -53,7 +54,7 @@ export class History {
   #values = 0;
 
   constructor(disaster: Disaster) {
-    const { seed, fates, observers, hasAutopilot, isOlderRelease } = disaster;
+    const { seed, fates, observers, hasAutopilot, isAtFloor } = disaster;
     this.disaster = disaster;
     this.members = fates.map((_, at) => at + 1);
     this.#voters = this.members.slice(0, Math.max(1, fates.length - observers));
@@ -61,7 +62,7 @@ export class History {
       'offsets.topic.num.partitions=1',
       'transaction.state.log.num.partitions=1',
       ...(hasAutopilot ? ['autopilot.initial=balance'] : []),
-      ...(isOlderRelease ? ['feature.level.initial=7'] : []),
+      ...(isAtFloor ? [`feature.level.initial=${FLOOR_LEVEL}`] : []),
     ];
     this.cluster = new SimCluster({ seed, nodes: 2 * fates.length, voters: this.#voters.length, settings });
   }

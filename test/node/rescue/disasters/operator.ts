@@ -4,7 +4,6 @@ import { LifeEnded } from '../../../../chaos/sim/index.ts';
 import { reportDirectories, rescueCluster } from '../../../../src/node/index.ts';
 import type { RescueReport } from '../../../../src/node/index.ts';
 import { NodeView } from '../../../../src/protocols/http/index.ts';
-import { runCommand } from './commands.ts';
 import { copyMetadata, filesOf, keepsMetadata } from './disks.ts';
 import type { History } from './history.ts';
 
@@ -111,9 +110,8 @@ async function until({ cluster }: History, what: string, problems: () => readonl
 /** Starts the survivors as they were configured, and an empty node for each lost one. Resolves once the cluster is healthy. */
 export async function startNodes(history: History, plan): Promise<void> {
   const { cluster, disaster, members } = history;
-  const { lostNodes, remainingCommands } = plan;
+  const { lostNodes } = plan;
   const survivors = plan.survivors.map(({ node }) => node);
-  if (!disaster.isOlderRelease) expect(remainingCommands, 'commands after the rescue').toEqual([]);
   const gone = members.filter((node) => !survivorsOf(history).includes(node));
   expect(survivors, 'the survivors').toEqual(survivorsOf(history));
   // Without metadata, nobody knows the other nodes.
@@ -122,25 +120,13 @@ export async function startNodes(history: History, plan): Promise<void> {
   const join = `join=${survivors.map((node) => `${cluster.host(node)}:9192`).join()}`;
   const started: number[] = [];
   const start = (member: number): void => {
-    const takesNewId = lostNodes.includes(member) && disaster.usesNewIds && !disaster.isOlderRelease;
+    const takesNewId = lostNodes.includes(member) && disaster.usesNewIds;
     const node = takesNewId ? member + members.length : member;
     if (lostNodes.includes(member)) expect(cluster.configure(node, [join])).toBeNull();
     cluster.world.after(disaster.fates[member - 1].startsAfterMs, () => cluster.launch(node));
     started.push(node);
   };
-  const onceServing = async (lines: readonly string[]): Promise<void> => {
-    if (lines.length === 0) return;
-    await until(history, 'the nodes serve', () =>
-      started.flatMap((node) => (cluster.isReady(node) ? [] : `node ${node} is not ready`)),
-    );
-    await cluster.run(3000);
-    for (const line of lines) await runCommand(history, line);
-  };
-  const early = remainingCommands.filter((line) => line.includes('before any empty node starts'));
-  for (const node of survivors) start(node);
-  await onceServing(early);
-  for (const node of lostNodes) start(node);
-  await onceServing(remainingCommands.filter((line) => !early.includes(line)));
+  for (const node of [...survivors, ...lostNodes]) start(node);
   await until(history, 'the cluster ends healthy', () =>
     started.flatMap((node) => {
       if (!cluster.isReady(node)) return `node ${node} is not ready`;

@@ -1,0 +1,64 @@
+/** How a forced quorum shows in a log, and what happens when two were forced from one history. */
+import { expect, it } from 'vitest';
+import { offset, term } from '../../../raft/index.ts';
+import { emptyImage, forcesQuorum, TERM_JUMP } from '../../../src/cluster/metadata/index.ts';
+import { historyOf } from '../../../src/node/rescue/history.ts';
+import { Disaster } from './rescue-rig.ts';
+
+const MARK = '"forced":true';
+
+it.each([
+  [8, false],
+  [9, true],
+])('a quorum that is forced at level %i is recorded, with marked entries: %s', async (level, isMarked) => {
+  const disaster = await Disaster.ofThree({ settings: [`feature.level.initial=${level}`] });
+  await disaster.stop();
+  disaster.lose(2, 3);
+  const { metadata } = await disaster.rescue([1]);
+  await disaster.start(1, 2, 3);
+  await disaster.expectHealthy();
+  await disaster.cluster.wait(disaster.cluster.node(2).store.checkpoint());
+  for (const log of ['@metadata', 'ledger'])
+    expect(
+      Object.values(disaster.files(2, `/data/logs/${log}`))
+        .join()
+        .includes(MARK),
+      log,
+    ).toBe(isMarked);
+  for (const { node } of disaster.cluster.nodes())
+    expect(node.image().forcedQuorum).toEqual({ end: metadata.end, term: metadata.term, newTerm: metadata.newTerm });
+});
+
+it('the jump of a term counts only where the data does not say', () => {
+  const image = (featureLevel: number) => ({ ...emptyImage(), featureLevel, end: offset(5), term: term(1) });
+  const [entry, jumped] = [{ kind: 'voters', voters: [] } as const, term(1 + TERM_JUMP)];
+  expect([8, 9].map((level) => forcesQuorum(image(level), entry, jumped))).toEqual([true, false]);
+  expect(forcesQuorum(image(9), { ...entry, isForced: true }, term(2))).toBe(true);
+  const endWith = (last: object): number =>
+    historyOf(
+      [
+        { term: 1, start: 0 },
+        { term: jumped, start: 5, ...last },
+      ],
+      6,
+    ).end;
+  expect([{}, { isForced: false }, { term: 2, isForced: true }].map(endWith)).toEqual([5, 6, 5]);
+});
+
+it('survivors that were rescued separately name a way out, and are not merged', async () => {
+  const disaster = await Disaster.ofThree();
+  const { cluster } = disaster;
+  await disaster.stop();
+  disaster.lose(3);
+  for (const node of [1, 2]) await disaster.rescue([node]);
+  for (const node of [1, 2]) {
+    await disaster.start(node);
+    await disaster.stop();
+  }
+  expect((await disaster.rescue([1, 2])).message).toContain('nodes 1 and 2 were rescued separately');
+  disaster.lose(2);
+  await disaster.start(1, 2, 3);
+  await disaster.expectHealthy();
+  expect(await disaster.values('ledger')).toEqual(['early']);
+  expect(cluster.ends).toEqual([]);
+});
