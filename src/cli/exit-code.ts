@@ -117,3 +117,9 @@ export function cliErrorOf(error: ClientError): CliError {
       );
   }
 }
+
+/** Why a node refused, where its error code or HTTP status is too coarse. The cause of an HTTP refusal is the response's body. */
+export function reasonOf(error: unknown): unknown {
+  const source = error instanceof CliError ? error.cause : error;
+  return typeof source === 'object' && source !== null && 'reason' in source ? source.reason : undefined;
+}

@@ -3,7 +3,6 @@
  * which it was started.
  *
  *   <data>/cluster.json                          nodes, ports, settings; pids and ids of the last start
- *   <data>/founders.json                         the nodes that created a cluster that has grown since
  *   ~/.flotilla/started/<folder, hash>          path of the data directory (FLOTILLA_HOME instead of ~/.flotilla)
  *
  * A second `up` on the directory takes nodes and ports from there. Commands look for the folder and those above it.
@@ -55,21 +54,6 @@ function clusterFile(dataDir: string): string {
   return join(dataDir, 'cluster.json');
 }
 
-/** The `up` of release 0.5 drops `added` when it rewrites the cluster file, and leaves this file alone. */
-function foundersFile(dataDir: string): string {
-  return join(dataDir, 'founders.json');
-}
-
-function withAddedFlags(dataDir: string, cluster: LocalCluster): LocalCluster {
-  const known = readJson(foundersFile(dataDir)) as { clusterId?: string; founders?: unknown } | null;
-  const founders = known !== null && known.clusterId === cluster.clusterId ? known.founders : null;
-  if (!Array.isArray(founders)) return cluster;
-  return {
-    ...cluster,
-    nodes: cluster.nodes.map((node) => (founders.includes(node.id) ? node : { ...node, added: true })),
-  };
-}
-
 /** Null if the file is missing or is not JSON. */
 function readJson(path: string): unknown {
   try {
@@ -117,7 +101,7 @@ export function readLocalCluster(dataDir: string): LocalCluster | null {
       'choose another directory with --data, or restore the file from a backup',
     );
   }
-  return withAddedFlags(dataDir, value as LocalCluster);
+  return value as LocalCluster;
 }
 
 /** As {@link readLocalCluster}; refuses a cluster that runs, and the directory of a single node. */
@@ -164,7 +148,6 @@ const OWN_FILES = [
   'cluster.json*',
   'control.json',
   'faults.json',
-  'founders.json*',
   'disk-records/',
   'fault-claims/',
   'logs/',
@@ -181,9 +164,6 @@ export function prepareDataDirectory(dataDir: string): void {
 
 export function writeLocalCluster(dataDir: string, cluster: LocalCluster): void {
   mkdirSync(dataDir, { recursive: true });
-  const founders = cluster.nodes.filter(({ added }) => added !== true).map(({ id }) => id);
-  if (founders.length < cluster.nodes.length)
-    writeWhole(foundersFile(dataDir), `${JSON.stringify({ clusterId: cluster.clusterId, founders })}\n`);
   writeWhole(clusterFile(dataDir), `${JSON.stringify(cluster, null, 2)}\n`);
 }
 

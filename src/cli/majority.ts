@@ -23,8 +23,8 @@ interface Outage {
   readonly missing: readonly number[];
 }
 
-function hasMajority({ node, contact, isImpaired }: NodeReport): boolean {
-  if (contact === undefined) return !isImpaired;
+function hasMajority({ node, contact }: NodeReport): boolean {
+  if (contact === undefined) return false;
   const { leader, voters, missing } = contact;
   // A leader without a majority steps down, so following one is enough.
   return 2 * missing.length < voters.length || (leader !== null && leader !== node && !missing.includes(leader));
@@ -32,13 +32,8 @@ function hasMajority({ node, contact, isImpaired }: NodeReport): boolean {
 
 /** @param reports of all nodes that responded; none has a majority */
 function outageOf(reports: readonly NodeReport[]): Outage | null {
-  const report = reports.find(({ contact }) => contact !== undefined) ?? reports[0];
-  if (report === undefined) return null;
-  if (report.contact !== undefined) return { seenFrom: report.node, missing: report.contact.missing };
-  // Older releases do not say whom they miss. Those that did not respond to this command stand in.
-  const nodes = report.peers.map(({ node }) => node).sort((left, right) => left - right);
-  const missing = nodes.filter((node) => !reports.some((each) => each.node === node));
-  return missing.length > 0 && 2 * missing.length >= nodes.length ? { seenFrom: report.node, missing } : null;
+  const report = reports.find(({ contact }) => contact !== undefined);
+  return report?.contact === undefined ? null : { seenFrom: report.node, missing: report.contact.missing };
 }
 
 function outageText({ seenFrom, missing }: Outage): string {

@@ -9,34 +9,31 @@ interface Reporter {
 }
 
 export interface NodeReport extends Reporter {
-  /** Undefined from older releases. */
+  /** Undefined on the admin port of a node that has no metadata replica yet. */
   readonly contact: ClusterStatusView['voterContact'];
-  /** It has no controller, or is demoted. */
-  readonly isImpaired: boolean;
   /** All registered nodes, itself included. */
   readonly peers: readonly Reporter[];
 }
 
 export function kafkaReport(
   address: Address,
-  { voterContact, impairedNodeId, brokers }: NodeDescription,
+  { voterContact, brokers }: NodeDescription,
   describe: (address: Address) => Promise<NodeDescription>,
 ): NodeReport {
   const askAt = (target: Address) => async (): Promise<NodeReport> =>
     kafkaReport(target, await describe(target), describe);
   const { nodeId, leaderId, voters, missing } = voterContact;
   return {
-    node: nodeId < 0 ? impairedNodeId : nodeId,
+    node: nodeId,
     ask: askAt(address),
-    contact: nodeId < 0 ? undefined : { leader: leaderId < 0 ? null : leaderId, voters, missing },
-    isImpaired: impairedNodeId >= 0,
+    contact: { leader: leaderId < 0 ? null : leaderId, voters, missing },
     peers: brokers.map((broker) => ({ node: broker.brokerId, ask: askAt(broker) })),
   };
 }
 
 export function adminReport(
   address: string,
-  { node, voterContact, controller, brokers }: ClusterStatusView,
+  { node, voterContact, brokers }: ClusterStatusView,
   get: (address: string, path: string) => Promise<unknown>,
 ): NodeReport {
   const askAt = (target: string) => async (): Promise<NodeReport> =>
@@ -45,7 +42,6 @@ export function adminReport(
     node,
     ask: askAt(address),
     contact: voterContact,
-    isImpaired: controller === null,
     peers: brokers.map((broker) => ({ node: broker.node, ask: askAt(broker.admin) })),
   };
 }

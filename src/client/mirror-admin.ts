@@ -64,7 +64,7 @@ export interface MirrorPartitionStatus {
 
 export interface MirrorTopicStatus {
   readonly topic: string;
-  readonly sourceTopicId?: string | null;
+  readonly sourceTopicId: string | null;
   /** Some partition has never caught up. */
   readonly isFirstCopy?: boolean;
   /** Why the topic is not being copied. */

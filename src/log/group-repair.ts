@@ -130,7 +130,7 @@ export class GroupRepair implements Repair {
     if (this.#group.stopped !== null) return;
     const { unasked, error } = outcome;
     this.#obstacle =
-      error ?? (unasked.length === 0 ? null : `node ${unasked.join(', ')} is not connected or runs an older release`);
+      error ?? (unasked.length === 0 ? null : `node ${unasked.join(', ')} is not connected or did not respond`);
     this.#giveWay(outcome);
     if (this.#isHealing) return;
     this.#isHealing = true;
@@ -185,18 +185,12 @@ export class GroupRepair implements Repair {
     return new LogError('damaged', `${describeHole(hole)}, and no member has an intact copy: ${next}`);
   }
 
-  /** A successor truncates an uncommitted hole, and one of an older release can send what it cannot donate. */
-  #giveWay({ holes, unasked }: RepairOutcome): void {
+  /** A successor truncates an uncommitted hole. */
+  #giveWay({ holes }: RepairOutcome): void {
     const { replica, sink } = this.#group;
-    const peers = replica.status().peers.filter(({ connected }) => connected);
-    const voters = peers.filter(({ isVoter }) => isVoter);
-    if (!replica.leads || voters.length === 0) return;
-    const needed = holes.filter(({ end }) => peers.some(({ verified, matchOffset }) => verified && matchOffset < end));
+    if (!replica.leads || !replica.status().peers.some(({ connected, isVoter }) => connected && isVoter)) return;
     const isUncommitted = holes.some(({ end }) => end > replica.highWatermark);
-    const hasSender = needed.some(({ end }) =>
-      voters.some((voter) => unasked.includes(voter.peer) && voter.matchOffset >= end),
-    );
-    if (this.#parts.replay.isDone && !isUncommitted && !hasSender) return;
+    if (this.#parts.replay.isDone && !isUncommitted) return;
     sink.log('warn', 'resigning because of damage', { reason: this.problems().join() });
     replica.input({ kind: 'resign' });
   }

@@ -103,7 +103,7 @@ export class Peers {
   }
 
   heartbeatReceivers(): readonly NodeId[] {
-    return [...this.#linked.keys()].filter((node) => this.#logOf(node)?.acceptsHeartbeats === true);
+    return [...this.#linked.keys()].filter((node) => this.#logOf(node) != null);
   }
 
   isLinked(node: NodeId): boolean {

@@ -18,10 +18,10 @@ export interface MachineReport {
   readonly health: MachineHealth;
   /** Since it loaded its state, it has once applied all that the leader had committed. */
   readonly hasCaughtUp: boolean;
-  /** Above `maxVersion` until a state that newer code has computed is confirmed. Absent: the release sends no snapshot on request. */
-  readonly codeVersion?: number;
-  /** It is trying a migration, and asks all members to hold their commands back. Absent: the release holds none back. */
-  readonly isUpgrading?: boolean;
+  /** Above `maxVersion` until a state that newer code has computed is confirmed. */
+  readonly codeVersion: number;
+  /** It is trying a migration, and asks all members to hold their commands back. */
+  readonly isUpgrading: boolean;
 }
 
 export interface PeerLog {
@@ -33,9 +33,9 @@ export interface PeerLog {
   readonly floor?: LogPosition | undefined;
   /** It takes no more calls, and stays only while others need it. */
   readonly isClosing: boolean;
-  /** Its port accepts connections of heartbeat threads. */
-  readonly acceptsHeartbeats?: boolean;
-  /** Null: the machine has not started yet. Absent: the log has none, or the release does not report it. */
+  /** A member of 0.8.0 connects its heartbeat thread only to peers that say so. */
+  readonly acceptsHeartbeats: boolean;
+  /** Null: the machine has not started yet. Absent: the log has none. */
   readonly machine?: MachineReport | null | undefined;
 }
 

@@ -1,7 +1,6 @@
 /** The checks of `doctor` that concern the cluster as a whole: health, feature level and clocks. */
 import type { Assessment } from '../cluster/health/index.ts';
 import { IF_MAJORITY_IS_LOST, ifGoneForGood } from '../cluster/metadata/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import { SKEW_ERROR_MS, SKEW_WARNING_MS } from '../platform/clock-skew/index.ts';
 import { counted } from './finding.ts';
@@ -67,8 +66,7 @@ export function checkHealth(
   );
 }
 
-/** The first release reports no feature level. */
-export function checkFeatureLevel({ featureLevel = FeatureLevel.Base, brokers = [] }: Partial<Versions>): Finding {
+export function checkFeatureLevel({ featureLevel, brokers }: Versions): Finding {
   const newest = Math.max(featureLevel, ...brokers.map(({ software }) => software?.maxLevel ?? 0));
   if (newest === featureLevel) return finding('feature-level', 'ok', `level ${featureLevel}; no upgrade is pending`);
   const outdated = brokers.filter(({ software }) => (software?.maxLevel ?? 0) < newest).map(({ node }) => node);

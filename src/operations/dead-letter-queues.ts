@@ -7,7 +7,7 @@ import { queueAccounting } from './queue-accounting.ts';
 import type { QueueTotals } from './queue-accounting.ts';
 
 /**
- * Those that a node names as a subscription's target. A source may be deleted, without a leader, or described by an older node, so a
+ * Those that a node names as a subscription's target. A source may be deleted or without a leader, so a
  * configured or default name counts too. RocketMQ's are topics with subscriptions.
  */
 export function deadLetterQueuesAmong(queues: readonly QueueDescription[]): readonly QueueDescription[] {

@@ -4,7 +4,7 @@ export interface Finding {
   readonly severity: 'ok' | 'warning' | 'error';
   /** Null: it concerns the cluster. */
   readonly node: number | null;
-  /** Only in the check `peers`: the node that `node` has no connection to. Absent from nodes of 0.7.0 and older. */
+  /** Only in the check `peers`: the node that `node` has no connection to. */
   readonly peer?: number;
   readonly message: string;
   /** Null when `ok`. */

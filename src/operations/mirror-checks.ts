@@ -50,11 +50,10 @@ function checkMirror({ name, state, error, waitingFor, lag, topics, failedTopics
   );
 }
 
-/** Empty for a node that is too old to have mirrors, and for a user who may not see them. */
+/** Empty for a user who may not see them. */
 function visibleMirrors(kafka: KafkaClient): ReturnType<MirrorAdmin['list']> {
   return new MirrorAdmin(kafka).list().then(undefined, (error: unknown) => {
-    if (error instanceof ClientError && (error.kind === 'protocol' || error.code === 'CLUSTER_AUTHORIZATION_FAILED'))
-      return [];
+    if (error instanceof ClientError && error.code === 'CLUSTER_AUTHORIZATION_FAILED') return [];
     throw error;
   });
 }

@@ -50,7 +50,7 @@ export const CLUSTER_REASONS: Readonly<Record<string, string>> = {
   'voters-share-rack': 'Autopilot moved a vote to a rack that had fewer.',
   'caught-up': 'The node has applied the current metadata and serves.',
   'fault-cleared': 'The fault is no longer reported for this node.',
-  unknown: 'The cause is not recorded at this feature level.',
+  unknown: 'The cause was not recorded.',
 };
 
 export const GROUP_REASONS: Readonly<Record<Rebalance['causes'][number]['reason'], string>> = {

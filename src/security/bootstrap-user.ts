@@ -1,14 +1,14 @@
 /**
  * Creates the user of `bootstrap.user` in the metadata, once in the life of the cluster.
  *
- * Until the node sees that record it accepts the configured password itself. An operator can therefore log in at feature
- * level 1, and to a new node that finds no controller.
+ * Until the node sees that record it accepts the configured password itself. An operator can therefore log in to a
+ * node that finds no controller, or whose cluster is below the floor.
  */
 import { millis } from '../../raft/index.ts';
 import type { CommandPort } from '../cluster/controller/index.ts';
 import { SCRAM_ITERATIONS, SCRAM_MECHANISMS } from '../cluster/metadata/index.ts';
 import type { MetadataImage, ScramCredential } from '../cluster/metadata/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
 import type { Ports, Timer } from '../platform/ports/index.ts';
 import { credentialOf, saltPassword } from './scram-keys.ts';
 
@@ -53,7 +53,7 @@ export class BootstrapUser {
 
   /** Whether the user can be created and has not been. */
   isPending(): boolean {
-    return this.#options.image().featureLevel >= FeatureLevel.V2 && !this.#isCreated();
+    return this.#options.image().featureLevel >= FLOOR_LEVEL && !this.#isCreated();
   }
 
   credentialsOf(name: string): readonly ScramCredential[] {

@@ -12,7 +12,6 @@ import {
   subscriptionsOf,
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../cluster/metadata/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { RequestAccess } from './request-access.ts';
 
 export interface ConfigChange {
@@ -139,11 +138,10 @@ export function deniedForwarding(
  */
 export function restrictTargets(
   access: RequestAccess | null,
-  image: MetadataImage,
   { name, configs }: Omit<ConfigChange, 'type'>,
   routed = '',
 ): Readonly<Record<string, string>> {
-  if (access === null || image.featureLevel < FeatureLevel.V4) return {};
+  if (access === null) return {};
   const direct = access.withoutVhostGrants();
   const named = [routed, ...[FORWARD_TOPIC, DEAD_LETTER_TOPIC].map((key) => configs.get(key)?.trim() ?? '')];
   const isImplied =

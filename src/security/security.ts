@@ -147,13 +147,13 @@ export class Security {
 
   /**
    * Like {@link checkPassword}, for the subject of a verified client certificate. The principal comes from Java's spelling, as in
-   * Kafka. Earlier releases used OpenSSL's, which stays in force while the cluster refers to it or the rules match no other.
+   * Kafka. OpenSSL's is used instead while the cluster refers to it or the rules match no other.
    */
   checkCertificate(subject: CertificateSubject): AuthResult {
     const { java, openssl } = typeof subject === 'string' ? { java: subject, openssl: subject } : subject;
-    const [usual, older] = [java, openssl].map((each) => mapSubject(this.settings.mappingRules, each));
+    const [usual, other] = [java, openssl].map((each) => mapSubject(this.settings.mappingRules, each));
     const choose = (): Principal | null =>
-      (older != null && older !== usual && this.#isReferredTo(older) ? older : (usual ?? older)) ?? null;
+      (other != null && other !== usual && this.#isReferredTo(other) ? other : (usual ?? other)) ?? null;
     const principal = choose();
     if (principal === null) return { kind: 'failed', reason: `no rule in ssl.principal.mapping.rules matches ${java}` };
     return { kind: 'authenticated', login: { principal, expiresAt: null, isRevoked: () => choose() !== principal } };

@@ -112,21 +112,6 @@ describe('explain cluster', () => {
         { kind: 'controller-elected', cause: 'leadership-transfer' },
       ]);
     }));
-
-  it('writes nothing below feature level 5, and shows what the log tells', () =>
-    tell({ settings: ['feature.level.initial=4'] }, async (stage) => {
-      const { cluster } = stage;
-      await stage.topic('t');
-      const first = cluster.controller();
-      cluster.kill(first);
-      await cluster.run(3000);
-      const { term, events } = cluster.image();
-      expect(events).toEqual([]);
-      expect((await operator(cluster).run(explainCluster, 2)).events).toMatchObject([
-        { kind: 'controller-elected', node: null, term },
-        { kind: 'node-fenced', node: first, term, cause: 'node-down' },
-      ]);
-    }));
 });
 
 it('top shows rates and lag, and group describe the leader', () =>

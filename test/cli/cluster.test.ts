@@ -151,19 +151,6 @@ describe('cluster status', () => {
     expect(notes).toHaveLength(3);
   });
 
-  it.each([
-    [{}, [expect.stringContaining('nodes 2, 3 are missing')]],
-    [{ '127.0.0.1:9645': cannedView({ status: () => ({ ...cannedStatus, node: 2, controller: null }) }) }, []],
-  ])('with an older release, a missing majority is inferred from who responds (%#)', async (others, expected) => {
-    const first = cannedView({ status: () => ({ ...cannedStatus, controller: null }) });
-    const { context, notes } = cannedContext({ format: 'json', views: { '127.0.0.1:9644': first, ...others } });
-    await context.access.majority.during(
-      () => clusterStatus(context, {}),
-      (text) => notes.push(text),
-    );
-    expect(notes).toEqual(expected);
-  });
-
   it('a node that is cut off raises no notice while the others are slow to respond', async () => {
     const [one, second] = cannedStatus.brokers.map(({ admin }) => admin);
     const seeing = (node, missing) =>

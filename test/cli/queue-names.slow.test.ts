@@ -372,7 +372,7 @@ it('pages through and searches every partition, on any node', async () => {
   expect((await api.send('GET /queues/deep/browse?group=g')).status).toBe(409);
 });
 
-it('takes fractions of durations, and refuses what older nodes would misread', async () => {
+it('takes fractions of durations', async () => {
   await cli('queue create slow --lock 1500.5 -c queue.retry.schedule=10s,1.5s,1h30m -c queue.ttl.ms=99999.1');
   expect((await json('queue describe slow')).configs).toEqual({
     'queue.lock.ms': '1501',
@@ -382,21 +382,6 @@ it('takes fractions of durations, and refuses what older nodes would misread', a
   await api.ok('POST /queues/slow/messages?delay=0.5', { records: [{ value: 'x' }] });
   const { messages } = await api.ok('POST /queues/slow/receive?wait=1000.5&lock=1.5s');
   await api.ok('POST /queues/slow/settle', { receipts: [messages[0].receipt], action: 'retry', duration: 1234.5 });
-
-  const old = new SimCluster({ seed: 1, nodes: 1, settings: ['feature.level.initial=2'] });
-  await old.startAll();
-  const { ok, send } = serveApi(old);
-  await ok('POST /queues', { name: 'q' });
-  await ok('POST /queues/q/messages?delay=1234.5&ttl=9.87654321012s', { records: [{ value: 'x' }] });
-  expect(values((await ok('GET /queues/q/messages?state=delayed')).messages[0].headers)).toEqual(['1235', '9877']);
-  const raw = await send('POST /queues/q/messages', {
-    records: [{ value: 'x', headers: [{ key: 'flotilla-delay', value: '1.5' }] }],
-  });
-  expect(raw.error).toContain('needs feature level 3; send 2');
-  expect(await send('GET /queues/q/browse')).toMatchObject({
-    status: 409,
-    error: expect.stringContaining('feature level 3'),
-  });
 });
 
 async function* chunks(text) {

@@ -50,7 +50,7 @@ it('sorts before it limits', () => {
   expect(['name', 'rate', 'lag'].flatMap(first)).toEqual(['a', 'b', 'c']);
 });
 
-it('shows the waits and the busiest clients, and none for an older node', () => {
+it("shows the waits and the busiest clients, and none in a node's first seconds", () => {
   const client = (clientName, loopPercent, waitPercent) => ({
     ...{ protocol: 'kafka', user: 'eve\u001b', address: '10.0.0.1:5', connections: 2 },
     ...{ clientName, loopPercent, waitPercent },
@@ -61,8 +61,8 @@ it('shows the waits and the busiest clients, and none for an older node', () => 
   expect(topText(report({}, view))).toMatch(/\nbulk +1 +60 +10 +2 +kafka +eve\S+\n10\.0\.0\.1:5 +1 +20 /);
   expect(topText(report({}, view))).not.toContain('\u001b');
   expect(report({}, view, { sort: 'lag', limit: 1 })).toMatchObject({ clients: [clients[1]], omitted: { clients: 1 } });
-  expect(report({}, {}).nodes[0]).toMatchObject({ schedulerWaitMs: null, coreWaitPercent: null });
-  expect(report({}, {}).clients).toEqual([]);
+  expect(report({}, { load: null }).nodes[0]).toMatchObject({ schedulerWaitMs: null, coreWaitPercent: null });
+  expect(report({}, { load: null }).clients).toEqual([]);
 });
 
 it('fits 10,000 hostile names on any screen', () => {

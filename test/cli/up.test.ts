@@ -165,18 +165,6 @@ describe('an added node', () => {
     );
   });
 
-  it('stays one when an older release rewrites the cluster file', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'up-test-'));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
-    const cluster = await grown();
-    writeLocalCluster(directory, cluster);
-    writeFileSync(
-      join(directory, 'cluster.json'),
-      JSON.stringify(cluster, (key, value) => (key === 'added' ? undefined : value)),
-    );
-    expect(readStoppedCluster(directory)).toEqual(cluster);
-  });
-
   it('keeps its id, directory and ports when an earlier one was removed', async () => {
     const five = await withAddedNode(await grown(), '/data');
     const cluster = { ...five, nodes: five.nodes.filter(({ id }) => id !== 4) };

@@ -35,12 +35,6 @@ it('Metadata, DescribeCluster and FindCoordinator answer for each listener', asy
   }
 });
 
-it('a node with named listeners is not registered at feature level 1', async () => {
-  await expect(
-    startCluster({ clock: 'virtual', nodes: 1, settings: { ...settings, 'feature.level.initial': 1 } }),
-  ).rejects.toThrow(/ready/);
-});
-
 it('a broker without the listener is left out', () => {
   const brokers = new Map([
     [1, { kafka: { port: 1 } }],

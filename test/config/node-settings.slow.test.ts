@@ -137,15 +137,6 @@ it('an emptied node shortens no retention, and its removal does so after a warni
   expect(rig.inForce(offsetsMs)).toEqual([7 * DAY]);
 });
 
-it('each node keeps its own retention below feature level 7, and reports it after the upgrade', async () => {
-  const rig = await found((node) => minutes(node), { settings: ['feature.level.initial=6'] });
-  expect(rig.inForce(offsetsMs)).toHaveLength(3);
-  expect(rig.warnings()).toBe('');
-  await rig.cluster.wait(rig.admin.raiseFeatureLevel(7));
-  await rig.cluster.run(2000);
-  expect(rig.inForce(offsetsMs)).toEqual([3 * 60_000]);
-});
-
 it.each([
   [4, LOGINS, /does not enforce ACLs.*add authorizer=true/],
   [

@@ -9,34 +9,13 @@ import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, bytesText, counted, facts, table } from '../output.ts';
 import { durationText } from './queue-output.ts';
 
-function tooOld(): CliError {
-  const next = 'upgrade all nodes, then run `flotilla cluster upgrade`';
-  return new CliError(EXIT.data, 'the node that answered is too old for Autopilot', next);
-}
-
-async function api({ access }: CliContext, method: 'GET' | 'POST', path: string, body?: string): Promise<unknown> {
-  try {
-    return await access.api(method, path, body);
-  } catch (error) {
-    // Only a node of a release before Autopilot lacks these paths, and it gives no reason but this text.
-    if (!(error instanceof CliError && error.message === 'no such path')) throw error;
-    throw tooOld();
-  }
-}
-
 /** A dry run without a mode previews the current one, or `balance` if that is `off`. */
 export async function autopilot(context: CliContext, mode: AutopilotMode | undefined, dryRun: boolean): Promise<void> {
   const { access } = context;
   const read = async (query: Readonly<Record<string, string>> = {}): Promise<AutopilotReport> =>
-    (await api(context, 'GET', apiPath(['cluster', 'autopilot'], query))) as AutopilotReport;
-  if (mode !== undefined && !dryRun) {
-    try {
-      await access.admin.alterConfigs({ kind: 'broker', node: null }, [{ key: AUTOPILOT, value: mode }]);
-    } catch (error) {
-      // An older node only says that it does not know the config.
-      throw error instanceof Error && error.message.includes('unknown broker config') ? tooOld() : error;
-    }
-  }
+    (await access.api('GET', apiPath(['cluster', 'autopilot'], query))) as AutopilotReport;
+  if (mode !== undefined && !dryRun)
+    await access.admin.alterConfigs({ kind: 'broker', node: null }, [{ key: AUTOPILOT, value: mode }]);
   const current = await read();
   if (!dryRun) return show(context, { value: current, items: current.goals, table: () => describe(current) });
   const previewed = mode ?? (current.mode === 'off' ? 'balance' : current.mode);
@@ -95,7 +74,7 @@ export async function maintenance(
   if ((options.end === true) === (options.for !== undefined))
     throw new CliError(EXIT.usage, 'specify either --for or --end');
   const body = JSON.stringify({ node, durationMs: Math.round(1000 * (options.for ?? 0)) });
-  const value = (await api(context, 'POST', apiPath(['cluster', 'maintenance']), body)) as {
+  const value = (await context.access.api('POST', apiPath(['cluster', 'maintenance']), body)) as {
     readonly until: number | null;
   };
   const state =
@@ -106,7 +85,7 @@ export async function maintenance(
 export async function unpin(context: CliContext, topic: string, partition: number | undefined): Promise<void> {
   await context.access.requireTopic(topic);
   const body = JSON.stringify({ topic, partition });
-  const { unpinned } = (await api(context, 'POST', apiPath(['cluster', 'unpin']), body)) as {
+  const { unpinned } = (await context.access.api('POST', apiPath(['cluster', 'unpin']), body)) as {
     readonly unpinned: number;
   };
   await show(context, { value: { topic, unpinned }, table: () => `unpinned ${counted(unpinned, 'partition')}` });

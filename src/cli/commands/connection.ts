@@ -25,8 +25,7 @@ export interface CloseOptions {
   readonly reason?: string;
 }
 
-const missingText = (nodes: readonly number[]): string =>
-  `no response from node ${nodes.join(', ')} (down, or an older version)`;
+const missingText = (nodes: readonly number[]): string => `no response from node ${nodes.join(', ')}`;
 
 function connectionTable(connections: readonly Connection[], now: number): string {
   const rows = connections.map(({ id, protocol, user, address, clientName, connectedAt, rates, consumerCount }) => [

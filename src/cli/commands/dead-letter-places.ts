@@ -46,7 +46,7 @@ function subscriptionsOf(
   );
 }
 
-/** Older nodes name no targets, and neither does a queue without a leader. */
+/** A queue without a leader names no targets. */
 function targetsOf(queue: QueueDescription, subscriptions: readonly SubscriptionCounts[]): readonly string[] {
   const configured = (group: string | null): string =>
     queue.configs['queue.dead.letter.topic'] || defaultDeadLetterTopic(queue.name, group ?? '');

@@ -24,7 +24,6 @@ export async function exportDefinitions(
   context: CliContext,
   { schedules }: { readonly schedules?: boolean } = {},
 ): Promise<void> {
-  // A node of an earlier version does not know the parameter.
   const value = (await context.access.api(
     'GET',
     apiPath(['definitions'], schedules === false ? { schedules: 'false' } : {}),

@@ -70,9 +70,7 @@ function findCauses({ status, unreachable, local }: Observation): readonly Cause
 
 function followsFrom(nodes: readonly number[], { check, node, peer, message }: Finding): boolean {
   if (check === 'addresses') return node === null || nodes.includes(node);
-  // Nodes of 0.7.0 and older name the peer only in the text.
-  const isPeer = (each: number): boolean => (peer === undefined ? message.includes(`to node ${each} `) : each === peer);
-  if (check === 'peers') return nodes.some((each) => each === node || isPeer(each));
+  if (check === 'peers') return nodes.some((each) => each === node || each === peer);
   return check === 'health' || message.startsWith('cannot check ');
 }
 

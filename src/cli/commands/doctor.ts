@@ -83,8 +83,6 @@ async function checkNode(context: CliContext, { node, admin }: BrokerStatus): Pr
     return report.node === node
       ? { findings: report.findings, isUnreachable: false }
       : problem('error', `${admin} leads to node ${report.node}`, 'give each node its own advertised.host');
-  if (report.exitCode === EXIT.data)
-    return problem('warning', `${admin}/v1/doctor: ${report.message}`, 'upgrade the node');
   return problem('error', report.message, `start the node, or check your access to its admin address ${admin}`);
 }
 

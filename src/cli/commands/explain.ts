@@ -3,7 +3,12 @@ import { messageId, QueueAdmin } from '../../client/index.ts';
 import type { PartitionEvent } from '../../cluster/metadata-log/index.ts';
 import type { Rebalance } from '../../coordinators/groups/index.ts';
 import { CLUSTER_REASONS, GROUP_REASONS, PARTITION_REASONS, RETURN_REASONS } from '../../operations/index.ts';
-import type { ClusterStatusView, PartitionHistoryView, RebalanceHistoryView } from '../../protocols/http/index.ts';
+import type {
+  ClusterHistoryView,
+  ClusterStatusView,
+  PartitionHistoryView,
+  RebalanceHistoryView,
+} from '../../protocols/http/index.ts';
 import { attempt } from '../attempt.ts';
 import { unknownName } from '../cluster-access.ts';
 import { show } from '../context.ts';
@@ -12,7 +17,6 @@ import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, counted, facts, table } from '../output.ts';
 import type { Cell } from '../output.ts';
 import { parseTime } from '../units.ts';
-import { clusterHistory } from './cluster-events.ts';
 import { statusTable } from './cluster.ts';
 import { requirePartition } from './partition.ts';
 import { requireSource } from './queue.ts';
@@ -49,7 +53,7 @@ function withLegend(text: string, reasons: readonly string[], descriptions: Read
 }
 
 export async function explainCluster(context: CliContext, limit: number): Promise<void> {
-  const { events: all, rescue } = await clusterHistory(context);
+  const { events: all, rescue } = (await context.access.api('GET', '/v1/history/cluster')) as ClusterHistoryView;
   const events = all.slice(-limit);
   const omitted = all.length - events.length;
   const text = (): string => {

@@ -7,7 +7,7 @@ const HEADERS = ['from', 'to', 'round trip', 'least', 'sending', 'capacity', 'qu
 const timeText = (ms: number | null): string | null => (ms === null ? null : `${ms.toFixed(ms < 10 ? 1 : 0)} ms`);
 const rateText = (bytes: number | null): string | null => (bytes === null ? null : `${bytesText(bytes)}/s`);
 
-/** Null if no node reports a link: there is only one, or all are of an older release. */
+/** Null if no node reports a link. */
 export function linkTable(
   brokers: readonly { readonly node: number; readonly links?: QuorumView['links'] }[],
 ): string | null {

@@ -176,7 +176,7 @@ export async function addLocalNode(options: LocalNodeOptions): Promise<void> {
     throw isRunning
       ? new CliError(
           EXIT.config,
-          'cannot add a node: `flotilla up` is starting, has ended or is too old',
+          'cannot add a node: `flotilla up` is starting or has ended',
           `retry, or run \`flotilla down${dataOption(dataDir)}\` and then ${up}`,
         )
       : new CliError(EXIT.config, 'the cluster is not running', `start it with ${up}, then add the node`);

@@ -2,13 +2,11 @@
 import { ClientError, refuseUnlessOk } from '../../client/index.ts';
 import { IF_MAJORITY_IS_LOST } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { ClusterStatusView } from '../../protocols/http/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
-import { CliError, EXIT } from '../exit-code.ts';
+import { CliError, EXIT, reasonOf } from '../exit-code.ts';
 import { counted, facts, listing } from '../output.ts';
-import { isRefusedFor } from '../refusal-reason.ts';
 
 const POLL_MS = 250;
 
@@ -42,7 +40,7 @@ export async function unregisterFenced({ access, timeoutMs }: CliContext, node: 
     try {
       return await access.admin.unregisterBroker(node);
     } catch (error) {
-      const isAlive = isRefusedFor(error, 'broker-alive');
+      const isAlive = reasonOf(error) === 'broker-alive';
       if (!isAlive || waited >= timeoutMs) throw error;
     }
     await access.kafka.sleep(POLL_MS);
@@ -125,10 +123,8 @@ export async function replaceNode(
 }
 
 /** Returns the id of the node's current data directory. */
-function requireReplaceable({ membership, featureLevel, controller }: ClusterStatusView, node: number): string {
-  if (membership === undefined || featureLevel === FeatureLevel.Base)
-    throw new CliError(EXIT.data, 'replacing a node needs feature level 2', 'run `flotilla cluster upgrade` first');
-  const member = membership.nodes.find((each) => each.node === node);
+function requireReplaceable({ membership, controller }: ClusterStatusView, node: number): string {
+  const member = membership?.nodes.find((each) => each.node === node);
   if (member === undefined)
     throw new CliError(EXIT.data, `node ${node} is not registered`, 'see `flotilla cluster status`');
   const reason = controller === null ? 'there is no controller' : member.irreplaceable;

@@ -197,8 +197,6 @@ export async function rescueMirror(context: CliContext, name: string, options: R
   const { to = '', wait = 0 } = options;
   const status = await ask(context, name, (admin) => admin.status(name));
   if (status.state !== 'promoted') throw new CliError(EXIT.data, `mirror ${name} is ${status.state}, not promoted`);
-  if (status.topics.some(({ sourceTopicId }) => sourceTopicId === undefined))
-    throw new CliError(EXIT.data, 'the node that answered is too old for this command', 'upgrade the cluster');
   await mkdir(to, { recursive: true });
   if ((await readdir(to)).length > 0)
     throw new CliError(EXIT.data, `${to} is not empty`, 'name a new directory with --to');

@@ -7,11 +7,9 @@ import { readSecret, withTlsFiles } from '../connection-security.ts';
 import type { AdminSecurity } from '../connection-security.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
-import { CliError, EXIT } from '../exit-code.ts';
+import { CliError, EXIT, reasonOf } from '../exit-code.ts';
 import { asTyped, counted, facts, listing, printable, table } from '../output.ts';
 import type { Cell } from '../output.ts';
-import { isRefusedFor } from '../refusal-reason.ts';
-import type { KnownReason } from '../refusal-reason.ts';
 
 export interface MirrorOptions {
   readonly from?: string;
@@ -33,7 +31,7 @@ export interface MirrorOptions {
 const POLL_MS = 250;
 
 /** The nodes' messages name no options. */
-const HINTS: readonly (readonly [KnownReason, string])[] = [
+const HINTS: readonly (readonly [reason: string, hint: string])[] = [
   ['source-config', 'add --ignore-config NAME'],
   ['source-topics', 'leave such topics out with --exclude'],
   ['source-failed', 'check --from and the --from-tls and --from-sasl options; every node must reach the source'],
@@ -42,7 +40,7 @@ const HINTS: readonly (readonly [KnownReason, string])[] = [
 
 function withHint(error: unknown): never {
   if (!(error instanceof ClientError) || error.code !== 'INVALID_REQUEST') throw error;
-  const hint = HINTS.find(([reason]) => isRefusedFor(error, reason))?.[1];
+  const hint = HINTS.find(([reason]) => reasonOf(error) === reason)?.[1];
   throw new CliError(EXIT.data, error.message, hint, { cause: error });
 }
 

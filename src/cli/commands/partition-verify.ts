@@ -50,17 +50,13 @@ async function follow(context: CliContext, admin: string, first: VerifyReport): 
   throw new CliError(EXIT.interrupted, 'the verification was cancelled');
 }
 
-/** The node that gave the status, unless it runs an older release. */
+/** The node that gave the status, if it is reachable and has joined the cluster. */
 async function coordinator({ access }: CliContext): Promise<string> {
   const { status, nodes } = await access.statusAndNodes();
   const able = status.brokers.filter(({ node }) => nodes.get(node)?.integrity !== undefined);
   const chosen = able.find(({ node }) => node === status.node) ?? able.find(({ fenced }) => !fenced) ?? able[0];
   if (chosen !== undefined) return chosen.admin;
-  throw new CliError(
-    EXIT.unhealthy,
-    'no reachable node can verify replicas',
-    'upgrade the nodes; see `flotilla cluster status`',
-  );
+  throw new CliError(EXIT.unhealthy, 'no reachable node can verify replicas', 'see `flotilla cluster status`');
 }
 
 /** Exits with 10 if damage remains, copies differ, or a replica could not be checked. */

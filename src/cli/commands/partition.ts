@@ -5,10 +5,9 @@ import type { LossAccepted } from '../../partition/index.ts';
 import type { PartitionView } from '../../protocols/http/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
-import { CliError, EXIT } from '../exit-code.ts';
+import { CliError, EXIT, reasonOf } from '../exit-code.ts';
 import { counted, facts } from '../output.ts';
 import type { Cell } from '../output.ts';
-import { isRefusedFor } from '../refusal-reason.ts';
 
 const CHECKS_WAIT_MS = 60_000;
 const POLL_MS = 250;
@@ -146,7 +145,7 @@ export async function recoverPartition(
   const query = loss === null ? '' : `?verify=false&unasked=${unasked.join()}`;
   const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch((error: unknown) => {
     // Unlike the assessment, this restores unproven batches, which may leave nothing to give up. So may a concurrent recovery.
-    if (loss === null || !isRefusedFor(error, 'no-loss'))
+    if (loss === null || reasonOf(error) !== 'no-loss')
       return withHint(
         error,
         'the recovery may continue on the node, which logs any loss; raise --timeout to wait for it',

@@ -1,7 +1,6 @@
 /** Turns two samples of all nodes into the rows of `flotilla top`. A figure that lacks a leader's share is null, never a partial sum. */
 import { byQueueName } from '../../operations/index.ts';
 import type { QueueNames } from '../../operations/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { ActivityView, BrokerStatus, ClusterStatusView } from '../../protocols/http/index.ts';
 import { brokerState } from './cluster.ts';
 
@@ -121,12 +120,11 @@ function nodeShare(view: ActivityView, before: ActivityView | undefined): NodeSh
 }
 
 function nodeRow(broker: BrokerStatus, shares: readonly NodeShare[]): NodeRow {
-  const { node, leaders, software, fenced } = broker;
+  const { node, leaders } = broker;
   const own = shares.find(({ view }) => view.node === node);
-  const isOld = !fenced && (software?.maxLevel ?? Infinity) < FeatureLevel.V5;
   return {
     node,
-    state: isOld ? 'older release' : brokerState({ ...broker, reachable: own !== undefined }),
+    state: brokerState({ ...broker, reachable: own !== undefined }),
     leaders,
     ...(own?.rates ?? UNKNOWN),
     replicaLag: own === undefined ? null : shares.reduce((lag, { view }) => lag + (view.followerLag[node] ?? 0), 0),

@@ -12,7 +12,7 @@ interface TopicHealth {
 
 interface TopicPage {
   readonly total: number;
-  readonly topics: readonly Partial<TopicHealth>[];
+  readonly topics: readonly TopicHealth[];
 }
 
 const PAGE_ROWS = 1000;
@@ -37,12 +37,12 @@ async function ask<Response>(context: CliContext, path: string): Promise<{ respo
 }
 
 export async function healthOfTopic(context: CliContext, name: string): Promise<Health> {
-  const result = await ask<Partial<TopicHealth>>(context, `/topics/${encodeURIComponent(name)}`);
-  return 'response' in result ? (result.response.health ?? NOT_REPORTED) : result;
+  const result = await ask<TopicHealth>(context, `/topics/${encodeURIComponent(name)}`);
+  return 'response' in result ? result.response.health : result;
 }
 
 export async function healthOfTopics(context: CliContext): Promise<(name: string) => Health> {
-  const known = new Map<string | undefined, Health | undefined>();
+  const known = new Map<string, Health>();
   for (let offset = 0, total = 1; offset < total; offset += PAGE_ROWS) {
     const result = await ask<TopicPage>(context, `/topics?internal=true&limit=${PAGE_ROWS}&offset=${offset}`);
     if (!('response' in result)) return (name) => known.get(name) ?? result;

@@ -40,7 +40,7 @@ export function removeControlEndpoint(dataDir: string): void {
   rmSync(controlFile(dataDir), { force: true });
 }
 
-/** Null: `up` is not running, is still starting, or is of an older release. */
+/** Null: `up` is not running, or is still starting. */
 export function controlEndpointOf({ dataDir, cluster }: FoundCluster): ControlEndpoint | null {
   const path = controlFile(dataDir);
   return isAlive(cluster.supervisor) && existsSync(path)

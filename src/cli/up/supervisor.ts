@@ -6,7 +6,7 @@
  *     └─ one refuses or ends before ──▶ all ended, CliError
  * ```
  *
- * A node that the `flotilla node start` of an older release started is not a child of this process; its id is in the cluster
+ * A node that `flotilla node start` started before this process took orders is not its child; its id is in the cluster
  * file, and it is ended with the rest.
  */
 import { present } from '../../../raft/index.ts';

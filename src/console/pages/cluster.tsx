@@ -21,7 +21,6 @@ export type Node = Cluster['nodes'][number];
 
 /** Records behind at which a link is drawn as slow; a few are always in flight. */
 const SLOW_LAG = 10_000;
-const AUTOPILOT_LEVEL = 6;
 const DEMOTIONS = { 'link-broken': 'broken link', 'disk-slow': 'slow disk', 'node-pausing': 'keeps pausing' };
 
 export function stateOf({ live, fenced, leaving, demotion }: Node): readonly [string, Tone] {
@@ -233,7 +232,7 @@ function Overview({ cluster }: { cluster: Cluster }): VNode {
       <Card title="Nodes">
         <Nodes cluster={cluster} />
       </Card>
-      {cluster.featureLevel >= AUTOPILOT_LEVEL && controller !== null && <AutopilotCard />}
+      {controller !== null && <AutopilotCard />}
     </>
   );
 }

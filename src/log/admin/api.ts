@@ -28,7 +28,7 @@ export interface MemberStatus {
   readonly connected: boolean;
   /** Committed offsets that it has not acknowledged. Only the leader knows. */
   readonly lag: number | null;
-  /** Absent if the member is not connected, has no machine, or runs a release that does not report it. */
+  /** Absent if the member is not connected, or has no machine. */
   readonly machine?: Pick<MachineStatus, 'version' | 'maxVersion' | 'health'>;
 }
 
@@ -50,10 +50,10 @@ export interface LogStatus {
   readonly members: readonly MemberStatus[];
   /** Null for a log without a machine. */
   readonly machine: MachineStatus | null;
-  /** Offsets that this replica cannot read from its disk. A damaged snapshot counts as all that it covers. Older releases omit it. */
-  readonly damaged?: readonly { readonly firstOffset: number; readonly endOffset: number }[];
-  /** Everything stored was checked within this time. Null: the scrub is off. Older releases omit it. */
-  readonly scrubAgeMs?: number | null;
+  /** Offsets that this replica cannot read from its disk. A damaged snapshot counts as all that it covers. */
+  readonly damaged: readonly { readonly firstOffset: number; readonly endOffset: number }[];
+  /** Everything stored was checked within this time. Null: the scrub is off. */
+  readonly scrubAgeMs: number | null;
   /** Empty when the log is healthy. */
   readonly problems: readonly string[];
 }

@@ -1,4 +1,4 @@
-/** The health of the members' machines, as they report it. A member without a machine, or of a release that reports none, is healthy. */
+/** The health of the members' machines, as they report it. A member without a machine is healthy. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { Group } from '../contract.ts';
 import { isSplit, OPT_IN_STEPS } from '../machine/index.ts';
@@ -16,7 +16,7 @@ const DESCRIPTIONS: Readonly<Record<MachineHealth, string | null>> = {
 
 export function healthProblem(group: Group, id: NodeId): string | null {
   const report = group.machineOf(id);
-  if (report?.health === 'restoring' && (report.codeVersion ?? 0) > report.maxVersion)
+  if (report?.health === 'restoring' && report.codeVersion > report.maxVersion)
     return `the machine of node ${id} is checking a state that version ${report.codeVersion} of the code has computed`;
   const description = report === undefined ? null : DESCRIPTIONS[report?.health ?? 'restoring'];
   return description === null ? null : `the machine of node ${id} ${description}`;

@@ -25,7 +25,7 @@ function replicaMetrics(status: LogStatus): readonly MetricSample[] {
       status.machine?.pendingCalls ?? status.pendingCalls,
       labels,
     ),
-    gauge('embedded_damaged_ranges', 'Damaged ranges that await repair.', status.damaged?.length ?? 0, labels),
+    gauge('embedded_damaged_ranges', 'Damaged ranges that await repair.', status.damaged.length, labels),
     gauge('embedded_voters', 'Number of voters.', voters.length, labels),
     gauge('embedded_connected_voters', 'Voters that this node reaches, itself included.', connected.length, labels),
     ...status.members.flatMap(({ id, lag }) =>

@@ -36,7 +36,6 @@ async function confirmsSupport({ group, runner, to: version }: Attempt, id: Node
     new LogError('refused', `cannot upgrade to version ${version}: node ${id} ${reason}`);
   if (reachableNodes(group).every(({ node }) => node !== id)) return false;
   const result = await group.host.rpc.call(id, MACHINE, { name: group.settings.name });
-  if (result.kind === 'error' && result.code === 'unsupported') throw refused('runs an older release of Flotilla');
   const report = result.value;
   if (report == null) return false;
   if (report.maxVersion < version) throw refused(`supports only up to version ${report.maxVersion}`);
@@ -107,19 +106,13 @@ async function proposeVerdict(attempt: Attempt, commands: number): Promise<boole
 
 /** Gives up when a member is absent, so that no command waits for it. */
 async function tryAndPropose(attempt: Attempt, trial: Trial): Promise<void> {
-  const { group, runner, from } = attempt;
+  const { runner, from } = attempt;
   const mayContinue = async (): Promise<boolean> =>
     (await isSupported(attempt)) && isTrusted(attempt) && runner.status().version === from;
   // The first round also shows that the members have heard of the hold.
   while (await mayContinue()) {
     const commands = await runTrial(attempt, trial);
     if (commands === null || !(await mayContinue()) || (await proposeVerdict(attempt, commands))) return;
-    const older = group.peers().find(({ node }) => group.machineOf(node)?.isUpgrading === undefined);
-    if (older === undefined) continue;
-    group.sink.log('warn', 'the trial of migrate lacks the last commands: a member runs an older release', {
-      peer: older.node,
-    });
-    return void (await proposeUpgrade(attempt));
   }
 }
 

@@ -25,7 +25,7 @@ export interface HashReport {
   readonly offset: number;
   readonly version: number;
   readonly hash: string;
-  /** Absent in the reports of older releases. */
+  /** Absent in stored reports that older releases wrote. */
   readonly encoding?: string;
 }
 

@@ -224,7 +224,7 @@ export class MachineRunner<State> {
 
   #health(): MachineHealth {
     const rollback = this.#rollback;
-    if (this.#hashes.isContradicted && (!rollback.isPending || rollback.isHopeless)) return 'diverged';
+    if (this.#hashes.isContradicted && !rollback.isPending) return 'diverged';
     const isRestoring = rollback.isPending || (this.#replicated === null && !this.trials.isRunning);
     return isRestoring ? 'restoring' : this.#watch.verdict(this.#currentProgress());
   }
@@ -262,7 +262,7 @@ export class MachineRunner<State> {
     return report;
   }
 
-  /** Members of a release that reports no version still write it beside their hashes. They never go back from there. */
+  /** Members write their version beside their hashes and never go back, so the log shows it while they are down. */
   #checkVersionAt(offset: number): void {
     const [own, majority] = [this.#replicated?.version ?? Infinity, this.#hashes.majorityVersion(offset)];
     if (this.#machine.minVersion !== undefined && majority !== null && majority > own)

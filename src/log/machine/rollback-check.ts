@@ -50,12 +50,6 @@ export class RollbackCheck {
     return this.codeVersion > this.#ownVersion;
   }
 
-  /** Only members of a release that sends no snapshot on request have the right state. */
-  get isHopeless(): boolean {
-    const donors = this.#hashes.majority.flatMap((node) => this.#group.machineOf(node as NodeId) ?? []);
-    return donors.length > 0 && donors.every(({ codeVersion }) => codeVersion === undefined);
-  }
-
   /** The peers' hashes already speak against the state. */
   get isDisputed(): boolean {
     const { isContradicted, divergence, majority } = this.#hashes;
@@ -119,14 +113,14 @@ export class RollbackCheck {
     const untouched = present.filter((node) => {
       const report = group.machineOf(node);
       if (report?.startVersion == null) return true;
-      return report.health !== 'diverged' && (report.codeVersion ?? report.maxVersion) <= this.#ownVersion;
+      return report.health !== 'diverged' && report.codeVersion <= this.#ownVersion;
     });
     return untouched.length === 0 && present.length === voters.length ? 'kept' : untouched;
   }
 
   #canDonate(node: NodeId): boolean {
     const report = this.#group.machineOf(node);
-    return report?.codeVersion !== undefined && report.health !== 'restoring' && report.health !== 'diverged';
+    return report != null && report.health !== 'restoring' && report.health !== 'diverged';
   }
 
   async #compare(): Promise<void> {

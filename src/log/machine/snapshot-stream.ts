@@ -25,7 +25,7 @@ export interface SnapshotHeader {
   readonly contradicted?: true;
   /** In a snapshot taken on close, which neither trims the log nor is compared: the bytes of entries since one that did. */
   readonly untrimmedBytes?: number;
-  /** The newest `machine.version` that has run on this state, if that is above `version`. Older releases ignore it. */
+  /** The newest `machine.version` that has run on this state, if that is above `version`. */
   readonly codeVersion?: number;
   /** The version before the first upgrade, and the end of the batch that holds the latest. */
   readonly upgraded?: { readonly from: number; readonly end: number };

@@ -49,8 +49,8 @@ export interface ActivityView {
   readonly sampledAt: number;
   readonly metadataEnd: number;
   readonly cpuSeconds: number;
-  /** Null in the node's first seconds, and absent from older releases. */
-  readonly load?: NodeLoad | null;
+  /** Null in the node's first seconds. */
+  readonly load: NodeLoad | null;
   /** Records that each follower lacks, over the partitions that this node leads. */
   readonly followerLag: Readonly<Record<number, number>>;
   /** Those that this node has figures for. The controller lists all. */

@@ -6,7 +6,6 @@ import type { Route } from './route.ts';
 
 const NODE_LIST = /^(\d{1,10}(,\d{1,10}){0,999})?$/;
 
-/** Assessing has a path of its own: an older node would ignore a parameter, and accept the loss. */
 export function lossRoutes(actions: AdminActions): readonly Route[] {
   const route = (name: string, fixed: LossOptions): Route => ({
     method: 'POST',

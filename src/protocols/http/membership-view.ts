@@ -6,7 +6,6 @@ import { defaultsUnmetWithout } from '../../cluster/controller/index.ts';
 import { controllerTolerance, hasVote, partitionTolerance, whyIrreplaceable } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { removalWarnings } from '../../config/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MembershipView, PartitionName } from './admin-view.ts';
 import { partitionsOf } from './health-facts.ts';
 
@@ -48,11 +47,10 @@ export function* membershipView(
 
 /** Unfinished voter changes degrade the cluster. */
 export function voterProblems(image: MetadataImage): readonly string[] {
-  const next = image.featureLevel < FeatureLevel.V2 ? 'after `flotilla cluster upgrade`' : 'once it has caught up';
   const leaving = image.voters.filter(({ node }) => !image.assignedVoters.includes(node));
   const absent = image.voters.filter(({ node }) => !image.brokers.has(node));
   return [
-    ...pendingVoters(image).map((node) => `node ${node} has no vote and gets it ${next}`),
+    ...pendingVoters(image).map((node) => `node ${node} has no vote and gets it once it has caught up`),
     ...leaving.map(({ node }) => `the removal of voter ${node} is pending`),
     ...absent.map(({ node }) => `voter ${node} is not registered`),
   ];

@@ -30,6 +30,7 @@ export const cannedStatus: ClusterStatusView = {
   underMinIsr: { count: 0, first: [] },
   leaderless: { count: 0, first: [] },
   uncleanElections: 0,
+  voterContact: { leader: 1, voters: [1, 2, 3], missing: [] },
   verdict: 'degraded',
   reasons: ['node 3 is fenced', '1 partition has fewer in-sync replicas than replicas'],
 };

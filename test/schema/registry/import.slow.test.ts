@@ -183,16 +183,6 @@ it('keeps all of it in a snapshot and a restore', async () => {
     expect(await other.ok(line)).toEqual(await registry.ok(line));
 });
 
-it('imports only the rest below feature level 4, and restores nothing', async () => {
-  const old = await startRegistry(1, 'feature.level.initial=3');
-  await expect(importInto(old)).rejects.toThrow(/feature level 4.*5 refused/);
-  const restoring = sendMetadata(clientOf(old), schemaEntries(registry.cluster.image()));
-  await expect(old.cluster.wait(restoring)).rejects.toThrow('feature level 4');
-  expect(await old.ok('GET /subjects')).toEqual(['base']);
-  for (const key of ['alias', 'compatibilityGroup'])
-    expect(await old.code('PUT /config/s', { [key]: 'base' })).toBe(422);
-});
-
 it('copies and honours aliases, compatibility groups, modes and settings without versions', async () => {
   const origin = await startRegistry();
   const major = (value: string, ...fields: string[]) => ({

@@ -160,7 +160,6 @@ export async function changeAccounts(
   const { node, caller } = call;
   if (!node.security.authorizer.authorize(caller, 'alter', 'cluster', CLUSTER_RESOURCE, requestName(call)))
     throw new ApiError(403, `access denied: ${caller.principal} needs alter on the cluster`);
-  // A controller of an earlier release would not understand the command.
   for (const change of changes) {
     const invalid =
       change.kind === 'set-permission' && change.patterns !== null

@@ -24,7 +24,7 @@ export function subscriptionInstance(topic: Topic, group: string): string | null
   return subscription === undefined ? null : `subscription:${topic.id}:${subscription.generation}`;
 }
 
-/** Null if the coordinator does not have the group, does not respond, or runs an older release. */
+/** Null if the coordinator does not have the group, or does not respond. */
 export async function groupInstance(node: ObservedNode, coordinator: number, group: string): Promise<string | null> {
   const result = await node.rpc.call(nodeId(coordinator), REPORTS.groupInstance, group);
   return result.kind === 'ok' ? result.value : null;

@@ -28,7 +28,7 @@ export interface TopicUsage {
   bytes: number;
   largestBytes: number;
   readonly rates: Rate;
-  /** Of all the node's replicas of the topic. Absent if there are none, and in reports of older releases. */
+  /** Of all the node's replicas of the topic. Absent if there are none. */
   faults?: { readonly partition: number; readonly fault: ReplicaFault }[];
 }
 

@@ -1,7 +1,6 @@
 /** The error, result or progress that a settle request carries. */
 import type { Static } from '@sinclair/typebox';
 import { encodeReport, errorDetails, REPORT_LIMITS } from '../../../message/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Receipt } from '../../../queue/service/index.ts';
 import { ApiError } from './api-error.ts';
 import type { ApiCall } from './endpoint.ts';
@@ -9,14 +8,12 @@ import type { Settle } from './schemas/index.ts';
 
 const FIELDS = { ack: 'result', renew: 'progress', retry: 'error', reject: 'error', bury: 'error' } as const;
 
-export function settleReport({ node, request }: ApiCall, body: Static<typeof Settle>): Receipt['report'] {
+export function settleReport({ request }: ApiCall, body: Static<typeof Settle>): Receipt['report'] {
   const { action = 'ack' } = body;
   const field = FIELDS[action];
   for (const other of Object.values(FIELDS))
     if (other !== field && body[other] !== undefined) throw new ApiError(400, `${other} does not apply to ${action}`);
   if (body[field] === undefined) return undefined;
-  if (node.image().featureLevel < FeatureLevel.V3)
-    throw new ApiError(409, `${field} needs feature level 3: run \`flotilla cluster upgrade\``);
   if (field === 'error') return errorDetails({ ...body.error, worker: `http@${request.remote}` });
   if (Buffer.byteLength(JSON.stringify(body[field])) > REPORT_LIMITS[field])
     throw new ApiError(413, `${field} must have at most ${REPORT_LIMITS[field]} bytes`);

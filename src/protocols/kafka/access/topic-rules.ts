@@ -1,6 +1,5 @@
 /** What the topic APIs require. Permission is checked before existence, so a denial does not reveal whether a topic exists. */
 import { QUEUE_MODE } from '../../../cluster/metadata/index.ts';
-import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { errorCode, ZERO_UUID } from '../../../kafka-wire/index.ts';
 import { restrictTargets } from '../../../security/index.ts';
 import type { Action, RequestAccess } from '../../../security/index.ts';
@@ -87,7 +86,7 @@ export const TOPIC_RULES = {
         (access.allows('create', 'cluster') ? null : check(access, creationOf(configs), 'topic', name)) ??
         checkForwarding({ access, image }, 'topic', name, configs),
       serve: async (allowed) => {
-        const { topics } = await next({ topics: allowed.map((topic) => withRestrictedTargets(access, image, topic)) });
+        const { topics } = await next({ topics: allowed.map((topic) => withRestrictedTargets(access, topic)) });
         return topics.map((topic) => withPermittedConfigs(access, topic));
       },
       refuse: ({ name }, denial) => ({ name, ...denial }),
@@ -155,9 +154,9 @@ function withPermittedConfigs(access: RequestAccess, topic: CreatedTopic): Creat
 
 type NewTopic = RequestOf<'createTopics'>['topics'][number];
 
-function withRestrictedTargets(access: RequestAccess, image: MetadataImage, topic: NewTopic): NewTopic {
+function withRestrictedTargets(access: RequestAccess, topic: NewTopic): NewTopic {
   const configs = new Map(topic.configs.map(({ name, value }) => [name, value ?? '']));
-  const added = restrictTargets(access, image, { name: topic.name, configs });
+  const added = restrictTargets(access, { name: topic.name, configs });
   const others = topic.configs.filter(({ name }) => !Object.hasOwn(added, name));
   return { ...topic, configs: [...others, ...Object.entries(added).map(([name, value]) => ({ name, value }))] };
 }

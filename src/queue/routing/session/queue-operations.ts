@@ -253,7 +253,7 @@ function entryOf(parts: OwnerParts, name: string, declaration: QueueDeclaration)
     home: null,
   };
   const queue = { name: entry.topic, configs: forwardingConfigs(entry) };
-  const added = restrictTargets(parts.access, parts.context.image(), queue, deadLetterResource(parts, entry) ?? '');
+  const added = restrictTargets(parts.access, queue, deadLetterResource(parts, entry) ?? '');
   return { ...entry, configs: { ...configs, ...added } };
 }
 

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { serveApi } from '../../../rigs/http-api-rig.ts';
 import { withClient } from '../../../rigs/job-rig.ts';
 
-it.each([3, 4])('keeps run times and causes of forwarding in the log from level 4, at level %i', (level) =>
-  withClient({ settings: [`feature.level.initial=${level}`] }, async ({ cluster, client, run }) => {
+it('keeps run times and causes of forwarding in the log', () =>
+  withClient({}, async ({ cluster, client, run }) => {
     const queue = await run(client.queue('q', { history: '1h' }));
     await run(['slow', 'quick', 'bad'].map((value) => queue.send(value)));
     const [slow] = await run(queue.receive());
@@ -17,17 +17,13 @@ it.each([3, 4])('keeps run times and causes of forwarding in the log from level 
       (await run(queue.history())).map(
         ({ cause, forwardCause, runMs }) => `${cause} ${forwardCause} ${runMs && Math.round(runMs / 1000)}`,
       );
-    const expected =
-      level === 4
-        ? ['forwarded rejected null', 'acked null 1', 'acked null 3']
-        : ['forwarded null null', 'acked null null', 'acked null null'];
+    const expected = ['forwarded rejected null', 'acked null 1', 'acked null 3'];
     expect(await history()).toEqual(expected);
     cluster.kill(1);
     cluster.machine(1).damageStore('/data/queue-index');
     await cluster.startAll();
     expect(await history()).toEqual(expected);
-  }),
-);
+  }));
 
 it('redrives one group of errors from a shared dead-letter queue, and sorts queues across pages', () =>
   withClient({}, async ({ cluster, client, run }) => {

@@ -125,15 +125,3 @@ it('all of them are in a snapshot and in the definitions, and those of a virtual
     expect(await ok('GET /global-parameters/cluster_name')).toEqual({ name: 'cluster_name', value: 'east' });
     expect((await ok('GET /global-parameters/owner')).value).toEqual([{ team: 'é' }]);
   }));
-
-it('they are refused below feature level 3', () =>
-  routingStory({ nodes: 1, settings: ['feature.level.initial=2'] }, async ({ cluster }) => {
-    const { ok, send } = serveManagement(cluster);
-    await ok('PUT /vhosts/plain', { description: '', tags: '', tracing: false });
-    for (const [line, body] of [
-      ['PUT /vhost-limits/%2F/max-queues', { value: 1 }],
-      ['PUT /operator-policies/%2F/cap', policy({ expires: 1000 })],
-      ['PUT /vhosts/plain', { description: 'orders' }],
-    ])
-      expect((await send(line, body)).body.reason).toContain('needs feature level 3');
-  }));

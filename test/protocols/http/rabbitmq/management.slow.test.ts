@@ -260,13 +260,3 @@ it('gives no count from a leader that was replaced while it was paused', async (
   cluster.machine(old).resume();
   expect((await send('GET /queues/%2F/q?columns=messages', undefined, { node: old })).body).toEqual({ messages: 1 });
 });
-
-it('refuses counts below feature level 3, and serves the rest', async () => {
-  const { ok, send } = await start(1, 'feature.level.initial=2');
-  await ok('PUT /queues/%2F/q');
-  expect(await send('GET /queues')).toMatchObject({
-    status: 503,
-    body: { reason: expect.stringContaining('feature level 3') },
-  });
-  expect(await ok('GET /queues?columns=name')).toEqual([{ name: 'q' }]);
-});

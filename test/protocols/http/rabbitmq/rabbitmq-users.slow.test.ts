@@ -270,15 +270,6 @@ it('lists guest where it may log in, and refuses changes that would not affect i
   expect(cluster.image().security.accounts.size).toBe(0);
 });
 
-it('needs feature level 3', async () => {
-  const { api, send } = await start(['feature.level.initial=2']);
-  expect(outcomes(await api.send('POST /definitions?users', { users: [hashed('app', 'x')] }), 'user')['app']).toContain(
-    'feature level 3',
-  );
-  for (const line of ['PUT /users/app', 'DELETE /users/alice', 'PUT /permissions/%2F/alice'])
-    expect((await send(line, { ...ALL, tags: '' })).body.reason, line).toContain('feature level 3');
-});
-
 it("removes a user's permissions when Kafka's API deletes its last credential", async () => {
   const { node, api, ok } = await start();
   await ok('PUT /users/app', hashed('app', 'x'));

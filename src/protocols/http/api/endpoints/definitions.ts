@@ -192,7 +192,7 @@ function aclStep(call: ApiCall, acl: Acl): Step {
 async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
   const { clusterConfigs, topics = [], groups = [], acls: entries = [] } = call.body;
   const image = call.node.image();
-  // Earlier releases skipped the parameters in RabbitMQ's files, and exported none. An operator policy can drop messages.
+  // The parameters in RabbitMQ's files are set only on request, because an operator policy can drop messages.
   const setsParameters = call.query.parameters || call.body.version !== undefined;
   // Cluster configs are the defaults of topics, and deny rules must be in force before the rules that they limit.
   return [

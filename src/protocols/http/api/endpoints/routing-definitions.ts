@@ -138,7 +138,7 @@ export class RoutingImport {
     ];
   }
 
-  /** Earlier releases skipped every parameter, so one that cannot be set does not fail the import. */
+  /** A parameter that cannot be set does not fail the import. */
   #parameter({ name, change }: ParameterItem): Step {
     if (typeof change === 'string') return skipped('parameter', name, change);
     const [routing, before] = [routingOf(this.#call), this.#image];

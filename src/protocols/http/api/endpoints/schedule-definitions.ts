@@ -4,7 +4,6 @@ import { queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import type { ScheduleDefinition, ScheduleStatus } from '../../../../message/index.ts';
 import { scheduleJson } from '../../../../operations/index.ts';
-import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { ok } from '../../../../queue/service/index.ts';
 import { RequestAccess } from '../../../../security/index.ts';
 import type { ApiCall } from '../endpoint.ts';
@@ -54,10 +53,9 @@ async function readSchedules({ node, caller }: ApiCall, topic: Topic, silent: Se
   return listed.value.map((status) => entryOf(topic.name, status));
 }
 
-/** Never fails the export, which must work during an outage. Empty fields are left out, because earlier versions refuse them. */
+/** Never fails the export, which must work during an outage. Empty fields are left out. */
 export async function exportSchedules(call: ApiCall, topics: readonly Topic[]): Promise<Sections> {
-  const queues =
-    call.node.image().featureLevel < FeatureLevel.V3 ? [] : topics.filter((each) => queueMode(each) !== null);
+  const queues = topics.filter((each) => queueMode(each) !== null);
   const silent = new Set<number>();
   const lists = await mapFew(queues, async (topic) => [topic.name, await readSchedules(call, topic, silent)] as const);
   const schedules = lists.flatMap(([, list]) => (typeof list === 'string' ? [] : list));

@@ -15,8 +15,8 @@ type Entry = Static<typeof SubscriptionEntry>;
 const NEW_TOPIC_WAIT_MS = 2000;
 
 /**
- * Without subscriptions the field is left out, because earlier versions refuse it. A share group subscribes by itself.
- * Exporting has never needed a permission on a group without configs, so one that the caller may not describe is left out.
+ * Without subscriptions the field is left out. A share group subscribes by itself.
+ * Exporting needs no permission on a group without configs, so one that the caller may not describe is left out.
  */
 export function exportSubscriptions(call: ApiCall, topics: readonly Topic[]): { subscriptions?: Entry[] } {
   const subscriptions = topics.flatMap((topic) =>

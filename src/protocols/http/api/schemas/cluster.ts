@@ -29,24 +29,20 @@ export const NodeSummary = Type.Object({
   term: Count,
   metadataEnd: Count,
   failure: nullable(Type.String(), 'Why the node cannot write.'),
-  refusedSends: Type.Optional(nullable(Type.String(), 'Set while its queues refuse sends for lack of disk space.')),
-  waitingForSpace: Type.Optional(nullable(Type.String(), 'The work that it puts off for lack of disk space.')),
+  refusedSends: nullable(Type.String(), 'Set while its queues refuse sends for lack of disk space.'),
+  waitingForSpace: nullable(Type.String(), 'The work that it puts off for lack of disk space.'),
   bytes: Count,
   freeBytes: nullable(Type.Number()),
   connections: Count,
   rates: Rates,
-  load: Type.Optional(
-    nullable(NodeLoad, "Over the last 5 s. Null in the node's first seconds, and absent from older releases."),
-  ),
-  integrity: Type.Optional(
-    Type.Object({
-      damagedRanges: Count,
-      mismatchedRanges: Count,
-      repairedRanges: Count,
-      scrubAgeMs: nullable(Count, 'Time since the last complete scrub began. Null if the scrub is off.'),
-      problems: Type.Array(Type.String()),
-    }),
-  ),
+  load: nullable(NodeLoad, "Over the last 5 s. Null in the node's first seconds."),
+  integrity: Type.Object({
+    damagedRanges: Count,
+    mismatchedRanges: Count,
+    repairedRanges: Count,
+    scrubAgeMs: nullable(Count, 'Time since the last complete scrub began. Null if the scrub is off.'),
+    problems: Type.Array(Type.String()),
+  }),
   waitingMoves: Type.Optional(
     Type.Array(Type.Object({ topic: Type.String(), partition: Count, waitingFor: Type.String() }), {
       description: 'From the controller: the first 200 moves that wait for a verification or a repair.',
@@ -57,19 +53,17 @@ export const NodeSummary = Type.Object({
       node: Count,
       connected: Type.Boolean(),
       lag: Type.Integer({ description: 'Records that the peer lacks, over the partitions that this node leads.' }),
-      link: Type.Optional(
-        nullable(
-          Type.Object({
-            peer: Count,
-            roundTripMs: nullable(Type.Number()),
-            leastRoundTripMs: nullable(Type.Number()),
-            sentBytesPerSecond: Count,
-            capacityBytesPerSecond: nullable(Count, 'Null until the link has been full.'),
-            queuedBytes: Count,
-            isFull: Type.Boolean(),
-          }),
-          'The direction from this node to the peer. Null while it is not connected, and absent from older releases.',
-        ),
+      link: nullable(
+        Type.Object({
+          peer: Count,
+          roundTripMs: nullable(Type.Number()),
+          leastRoundTripMs: nullable(Type.Number()),
+          sentBytesPerSecond: Count,
+          capacityBytesPerSecond: nullable(Count, 'Null until the link has been full.'),
+          queuedBytes: Count,
+          isFull: Type.Boolean(),
+        }),
+        'The direction from this node to the peer. Null while it is not connected.',
       ),
     }),
   ),

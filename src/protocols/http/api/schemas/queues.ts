@@ -27,7 +27,7 @@ export const Accounting = Type.Object(
 
 export const Subscription = Type.Object({
   group: nullable(Type.String(), 'Null for a queue.'),
-  instance: nullable(Instance, 'Null for a queue, and below feature level 3.'),
+  instance: nullable(Instance, 'Null for a queue.'),
   ready: Count,
   delayed: Count,
   acquired: Count,
