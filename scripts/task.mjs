@@ -122,6 +122,8 @@ const GROUPS = {
       'upgrade and downgrade a released cluster under load'),
     'upgrade:releases': task('bin', 'test/e2e/compatibility/full-stop-upgrade.ts',
       'start this build on the directories of a stopped cluster of each release'),
+    'upgrade:mistaken': task('bin', 'test/e2e/compatibility/mistaken-upgrade.ts',
+      'start this build beside a released cluster below the floor'),
     'log:upgrade': task('none', 'test/e2e/compatibility/log-upgrade.ts',
       'upgrade and downgrade a released embedded log under load'),
     'upgrade:api': task('all', 'test/e2e/compatibility/write-public-api.ts',

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../raft/index.ts';
 import type { MemberVersion, NodeVersions } from '../cluster/controller/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
-import { FeatureLevel, FLOOR_LEVEL, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
+import { FLOOR_LEVEL, READABLE_LEVELS, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
@@ -11,7 +11,7 @@ export class FeatureLevels implements NodeVersions {
   readonly #options: ClusterNodeOptions;
   readonly #transport: PeerTransport;
   readonly #voters: () => readonly NodeId[];
-  #level: number = FeatureLevel.Base;
+  #level = READABLE_LEVELS.minLevel;
 
   /** @param voters the current voters of the metadata group */
   constructor(options: ClusterNodeOptions, transport: PeerTransport, voters: () => readonly NodeId[]) {

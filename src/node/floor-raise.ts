@@ -25,6 +25,8 @@ const CHECK_INTERVAL_MS = 100;
 /** Nodes that start together need a moment to find each other. */
 const WARN_AFTER_MS = 2000;
 const REMINDER_MS = 60_000;
+/** A fenced node may be running, with an older release. It connects within this time. */
+const FENCED_WAIT_MS = 3000;
 
 const BOTH_WAYS =
   `Either put ${FLOOR_RELEASE} on every node, this one included, and run \`flotilla cluster upgrade\`; ` +
@@ -56,6 +58,7 @@ export class FloorRaise {
   /** The term in which this node has appended the raise. */
   #raisedIn: number | null = null;
   #handovers = 0;
+  #leadingSince = 0;
   #warning: { readonly text: string | null; readonly dueAt: number } = { text: null, dueAt: Infinity };
 
   constructor(node: RaisingNode) {
@@ -75,7 +78,7 @@ export class FloorRaise {
     const { older, absent } = this.#blockers(image);
     const level = Math.max(image.featureLevel, this.#node.options.store.identity.formatVersion);
     const state = `the cluster is at feature level ${level}, and this release serves only from level ${FLOOR_LEVEL}`;
-    if (older.length + absent.length === 0) return `${state}. The raise waits for a leader among the voters`;
+    if (older.length + absent.length === 0) return `${state}. The voters are about to raise it`;
     return [
       state,
       older.length > 0 && `An older release runs on ${nodesText(older)}`,
@@ -88,6 +91,7 @@ export class FloorRaise {
   }
 
   start(): void {
+    this.#leadingSince = this.#node.options.ports.clock.now();
     this.#checks.start();
   }
 
@@ -116,18 +120,27 @@ export class FloorRaise {
     const image = this.#node.image();
     this.#warn();
     // Until the image shows the leader's own term, the rest of the log may hold a raise.
-    if (metadata?.replica.leads !== true || metadata.replica.term !== image.term) return;
+    if (metadata?.replica.leads !== true || metadata.replica.term !== image.term) {
+      this.#leadingSince = options.ports.clock.now();
+      return;
+    }
     if (this.#raisedIn === image.term) return;
     // The controller founds a new cluster, unless a voter lacks the floor.
     if (image.clusterId === null && this.#node.versions.foundingLevel() >= FLOOR_LEVEL) return;
-    const { older, absent } = this.#blockers(image);
+    const { older, absent, stopped } = this.#blockers(image);
     const successors = older.filter((node) => metadata.replica.hasVoter(node));
     // In turn, because one of them may be shutting down.
     const to = successors[(this.#handovers += 1) % successors.length];
     if (to !== undefined) return metadata.replica.input({ kind: 'transfer', to });
     if (image.clusterId === null || older.length + absent.length > 0) return;
-    const appended = metadata.append(image.term, floorRecords(image, options.ports.clock.wallNow()));
-    if (appended !== null) this.#raisedIn = image.term;
+    const { clock, log } = options.ports;
+    if (stopped.length > 0 && clock.now() - this.#leadingSince < FENCED_WAIT_MS) return;
+    if (metadata.append(image.term, floorRecords(image, clock.wallNow())) === null) return;
+    this.#raisedIn = image.term;
+    if (stopped.length > 0)
+      log.log('warn', `raising the feature level without fenced nodes: they need ${FLOOR_RELEASE} or later to return`, {
+        nodes: stopped.join(),
+      });
   }
 
   #warn(): void {

@@ -25,7 +25,10 @@ const levels = (cluster: SimCluster) => cluster.nodes().map(({ node }) => node.i
 const formats = (cluster: SimCluster) => cluster.nodes().map(({ store }) => store.identity.formatVersion);
 
 /** A stopped cluster whose metadata has its first `members` nodes, and a topic on the first. */
-async function oldCluster(options: Partial<SimClusterOptions> = {}, members = options.nodes ?? 3): Promise<SimCluster> {
+async function oldCluster(
+  options: Partial<SimClusterOptions>,
+  { members = options.nodes ?? 3, fenced = 0 } = {},
+): Promise<SimCluster> {
   const cluster = new SimCluster({ seed: 1, nodes: 3, ...options });
   const numbers = cluster.numbers().slice(0, members);
   const starts = numbers.map((number) =>
@@ -55,6 +58,13 @@ async function oldCluster(options: Partial<SimClusterOptions> = {}, members = op
     { kind: 'cluster-created', clusterId: 'old' },
     { kind: 'feature-level-set', level: OLD_LEVEL },
     ...registered,
+    ...numbers
+      .filter((number) => number !== fenced)
+      .map((number): MetadataRecord => ({
+        kind: 'broker-unfenced',
+        node: nodeId(number),
+        incarnation: incarnation(`old-${number}`),
+      })),
     ...topic,
   ]);
   await cluster.until(() => levels(cluster).every((level) => level === OLD_LEVEL), 10_000, 'the old level');
@@ -88,7 +98,7 @@ it.each([
 });
 
 it.each([OLD_LEVEL, FLOOR_LEVEL])('only votes beside a node that supports level %i', async (maxLevel) => {
-  const cluster = await oldCluster({ nodes: 4, voters: 3 }, 3);
+  const cluster = await oldCluster({ nodes: 4, voters: 3 }, { members: 3 });
   // The older voter's log is then too short to win the next election.
   for (const number of [1, 2]) cluster.launch(number);
   await cluster.run(5000);
@@ -133,6 +143,19 @@ it.each([
   cluster.launch(3);
   await cluster.untilReady();
   expect(new Set(levels(cluster))).toEqual(new Set([FLOOR_LEVEL]));
+});
+
+it.each([
+  ['a stopped observer', 1, false, FLOOR_LEVEL],
+  ['an observer with an older release', 1, true, OLD_LEVEL],
+  ['a stopped voter', 3, false, OLD_LEVEL],
+])('waits for a fenced node only if it votes or runs: %s', async (_, voters, returns, level) => {
+  const cluster = await oldCluster({ voters }, { fenced: 3 });
+  cluster.startDead([3]);
+  await cluster.run(1000);
+  if (returns) await startOlder(cluster, 3);
+  await cluster.run(10_000);
+  expect(new Set(levels(cluster))).toEqual(new Set([level]));
 });
 
 it('skips ids in the batch of the raise if the election called for it', () => {

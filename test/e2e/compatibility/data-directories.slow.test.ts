@@ -1,9 +1,10 @@
-/** Data directories written by released builds open with all their data, at the feature level that they had. */
+/** Data directories written by released builds open with all their data, at the floor. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { FLOOR_LEVEL } from '../../../src/platform/feature-level/index.ts';
 import { until } from '../deadline.ts';
 import { withAdmin } from '../stock-client.ts';
 import { CURRENT_BUILD } from './builds.ts';
@@ -40,9 +41,11 @@ it.concurrent.each(readdirSync(folder))(
       await cluster.succeeding(CURRENT_BUILD)('config set cluster auto.leader.rebalance.enable=false');
       await verifySample(cluster.brokers);
       if (featureLevel >= 2) await verifyLevel2Sample(cluster.brokers);
-      expect(await cluster.status()).toMatchObject({ featureLevel, uncleanElections: 0 });
+      expect(await cluster.status()).toMatchObject({ featureLevel: FLOOR_LEVEL, uncleanElections: 0 });
+      if (featureLevel < FLOOR_LEVEL)
+        for (const id of NODES) expect(cluster.nodes.node(id).log).toContain('only Flotilla 0.8.0 or later opens');
       if (!hasQueues) return;
-      // One archive of each level is read at that level, and the other after an upgrade.
+      // One archive of each level is read at the floor, and the other after an upgrade.
       if (archive.includes('-clean')) await cluster.succeeding(CURRENT_BUILD)('cluster upgrade');
       await verifyQueueSample(cluster, CURRENT_BUILD);
       if (featureLevel >= 3) await verifyLevel3Sample(cluster, CURRENT_BUILD);

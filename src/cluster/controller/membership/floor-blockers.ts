@@ -10,6 +10,8 @@ export interface FloorBlockers {
   readonly older: readonly NodeId[];
   /** Not connected. They may run an older release, and serve clients. */
   readonly absent: readonly NodeId[];
+  /** Not connected, but fenced and without a vote. The cluster already works without them. */
+  readonly stopped: readonly NodeId[];
 }
 
 /**
@@ -23,11 +25,17 @@ export function floorBlockers(
   lost: readonly NodeId[],
 ): FloorBlockers {
   const seen = new Set(members.flatMap(({ node, software }) => (software === null ? [] : machineOf(image, node))));
-  const awaited = members.filter(({ node }) => !lost.includes(node)).map(({ node }) => machineOf(image, node));
+  const unseen = members
+    .map(({ node }) => node)
+    .filter((node) => !lost.includes(node) && !seen.has(machineOf(image, node)));
+  const isAwaited = (node: NodeId): boolean =>
+    image.brokers.get(node)?.fenced !== true || image.voters.some((voter) => voter.node === node);
+  const absent = new Set(unseen.filter(isAwaited).map((node) => machineOf(image, node)));
   return {
     older: members.flatMap(({ node, software }) =>
       software !== null && software.maxLevel < THIS_SOFTWARE.maxLevel ? node : [],
     ),
-    absent: [...new Set(awaited)].filter((machine) => !seen.has(machine)),
+    absent: [...absent],
+    stopped: unseen.filter((node) => !absent.has(machineOf(image, node))),
   };
 }
