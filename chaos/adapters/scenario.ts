@@ -11,8 +11,6 @@ export interface Scenario {
   readonly protocols: readonly ProtocolName[];
   /** Node settings that it needs, as `key=value`. */
   readonly settings?: readonly string[];
-  /** What it checks holds at feature level 2 too, so it may run while the cluster is upgraded. */
-  readonly worksAtLevel2?: boolean;
   /** Sets up and spawns its clients. The cluster is healthy until the promise resolves, and for a moment after it. */
   start(context: ScenarioContext): Promise<void>;
 }

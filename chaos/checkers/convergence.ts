@@ -6,11 +6,8 @@
  * then `whole-logs.ts`, `read-back.ts`, `compacted-replicas.ts`
  */
 import { Producer } from '../../src/client/index.ts';
-import { partitionVoters } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
-import { partitionGroup } from '../../src/partition/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/history.ts';
@@ -129,30 +126,15 @@ function missingSync(
 }
 
 function isCopied(cluster: SimCluster, dead: readonly number[], record: PartitionRecord, isBusy: boolean): boolean {
-  const { topicId, index, replicas, replication } = record;
-  const waits = (node: number): boolean => replication === 'quorum' && hasLostVote(cluster, node, record);
-  const alive = replicas.filter((node) => !dead.includes(node) && !waits(node));
+  const { topicId, index, replicas } = record;
+  const alive = replicas.filter((node) => !dead.includes(node));
   const hosted = alive.map((node) => cluster.node(node)?.node.hosting.partition(topicId, index) ?? null);
   const [first] = hosted;
   if (first === null || first === undefined) return alive.length === 0;
   const isCommitted = (each: Partition | null): boolean => each?.highWatermark === first.logEnd;
   const committed = isBusy ? hosted.some(isCommitted) : hosted.every(isCommitted);
   const equal = committed && hosted.every((each) => each?.logEnd === first.logEnd);
-  return equal && alive.every((node) => hasJoined(record, node, dead));
-}
-
-/** Below level 5, a quorum partition's ISR changes only when its move completes. Until a dead target returns, the live ones must vote. */
-function hasJoined(record: PartitionRecord, node: number, dead: readonly number[]): boolean {
-  const target: readonly number[] = record.replication === 'quorum' ? (record.reassignment?.target ?? []) : [];
-  if (!target.some((each) => dead.includes(each))) return record.isr.some((each) => each === node);
-  return !target.includes(node) || partitionVoters(record).some((voter) => voter.node === node);
-}
-
-/** Data directories below format 5 do not keep the vote of a failed log, so an operator must move that replica. */
-function hasLostVote(cluster: SimCluster, number: number, { topicId, index }: PartitionRecord): boolean {
-  const node = cluster.node(number)?.node;
-  if (node === undefined || (node.options.config.initialFeatureLevel ?? Infinity) >= FeatureLevel.V5) return false;
-  return node.hosting.stageOf(partitionGroup(topicId, index)) === 'failed';
+  return equal && alive.every((node) => record.isr.includes(node));
 }
 
 /** One line for messages. */

@@ -11,7 +11,6 @@ import type { CoreState } from '../../raft/index.ts';
 import { hasVote, partitionVoters, reassigningPartitions } from '../../src/cluster/metadata/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
 import { logDirectory } from '../../src/partition/hosting/hosting.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/history.ts';
@@ -86,7 +85,6 @@ function openChange(cluster: SimCluster, number: number): string | null {
 function missingVote({ node }: RunningNode): string | null {
   const image = node.image();
   const self = node.options.config.node;
-  if (image.featureLevel < FeatureLevel.V2) return null;
   if (image.assignedVoters.includes(self) && !hasVote(image, image.voters, self)) return 'metadata';
   for (const { id, failed } of node.hosting.all()) {
     const record = image.topicsById.get(id.topicId)?.partitions[id.index];

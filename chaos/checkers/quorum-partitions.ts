@@ -1,8 +1,7 @@
-/** P16 and L15: the in-sync list and the preferred leader of quorum partitions, from feature level 5. */
+/** P16 and L15: the in-sync list and the preferred leader of quorum partitions. */
 import { lastPosition, millis } from '../../raft/index.ts';
 import { isOfflineReplica, partitionVoters, preferredReplicas } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition } from '../../src/cluster/metadata/index.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import { checked } from '../activity.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/history.ts';
@@ -10,7 +9,7 @@ import { violated } from '../workload/history.ts';
 const ELECTIONS_MAX = 3;
 
 function* quorumPartitions(image: MetadataImage | null): Generator<[topic: string, record: Partition]> {
-  if (image === null || image.featureLevel < FeatureLevel.V5) return;
+  if (image === null) return;
   for (const { name, partitions } of image.topicsById.values())
     for (const record of partitions) if (record.replication === 'quorum') yield [name, record];
 }

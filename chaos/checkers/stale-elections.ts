@@ -2,7 +2,6 @@
  * P13, in a run without an operator: beside a failed log, an unclean election needs a usable replica that once had every committed
  * record. Otherwise it discards more than a power loss took. This goes by what the replicas held, not by what the metadata says of them.
  */
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import { checked } from '../activity.ts';
@@ -34,7 +33,7 @@ export class StaleElections {
         if (uncleanTerm === null || progress == null) continue;
         this.#progress.set(`${id}:${index}`, null);
         const failed = lossy.filter((each) => each.failed).map(({ node }) => node);
-        if (failed.length === 0 || before.featureLevel < FeatureLevel.V6 || isExcused(name, index)) continue;
+        if (failed.length === 0 || isExcused(name, index)) continue;
         checked('P13');
         const { committed, ends } = progress;
         if (!replicas.some((node) => !failed.includes(node) && (ends.get(node) ?? 0) >= committed))

@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import type { Policy } from '../../raft/index.ts';
-import { FeatureLevel, THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
+import { THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
 import { parsed, UsageError, whole } from '../command/options.ts';
 import type { Beginning } from './beginning.ts';
 import { BUDGET, DEFAULTS, explore } from './explore.ts';
@@ -16,7 +16,7 @@ export const EXPLORE_USAGE = `flotilla chaos explore           model-check a gro
   --seconds S                    time limit (default 60)
   --depth N                      maximum schedule weight (delivery 1, timeout 2, fault 2 or 3, outage 5)
   --policy quorum,isr            replication policies to search
-  --level N                      feature level of isr groups (default: both 6 and the newest)
+  --level N                      feature level of isr groups (default: the newest)
   --grain fine,coarse,exchange   one step is a message, all messages of a connection, or a whole exchange or outage
   --from start,led,diverged      initial states
   --reach N                      a message may overtake N - 1 others on its connection (default 1: no reordering)
@@ -55,7 +55,7 @@ export async function exploreCommand(args: readonly string[]): Promise<number> {
     const max = name === 'rollbacks' ? 1 : BUDGET_MAX;
     return [name, whole(`--${name}`, text(name), 0, max) ?? BUDGET[name]];
   });
-  const level = whole('--level', text('level'), FeatureLevel.Base, THIS_SOFTWARE.maxLevel) ?? null;
+  const level = whole('--level', text('level'), THIS_SOFTWARE.minLevel, THIS_SOFTWARE.maxLevel) ?? null;
   return explore({
     depth: whole('--depth', text('depth'), 1, 1000) ?? DEFAULTS.depth,
     seconds: whole('--seconds', text('seconds'), 1, 1_000_000) ?? DEFAULTS.seconds,

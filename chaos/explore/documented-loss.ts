@@ -1,24 +1,21 @@
 /**
  * The only losses that the explorer tolerates: "Rollbacks that lose records" in docs/reference/durability.md.
  *
- * The rollback must have erased a committed record. Then either the group went on without every node that has it,
- * for a documented reason, or the controller could not rank the logs below feature level 7.
+ * The rollback must have erased a committed record. The group then went on without every node that has it,
+ * for a documented reason.
  */
 import { present } from '../../raft/index.ts';
 import { isLive, type MetadataImage } from '../../src/cluster/metadata/index.ts';
-import { FeatureLevel } from '../../src/platform/feature-level/index.ts';
 import { type ControllerState, partitionOf } from './controller.ts';
-import { type Committed, type Ghost, heldBy, holdsCommitted } from './ghost.ts';
+import { type Committed, type Ghost, heldBy } from './ghost.ts';
 import { type LocalState, TERM_MARGIN } from './local-state.ts';
 import type { Move } from './move.ts';
-import { reportOf } from './node-disk.ts';
 
-export type DocumentedLoss = 'wait expired' | 'logs unranked' | 'running voter trusted' | 'deposed leader trusted';
+export type DocumentedLoss = 'wait expired' | 'running voter trusted' | 'deposed leader trusted';
 
 /** A move, and the world after it. */
 export interface Outcome {
   readonly move: Move;
-  readonly nodesBefore: readonly LocalState[];
   readonly nodes: readonly LocalState[];
   readonly ghost: Ghost;
   readonly controller: ControllerState | null;
@@ -37,8 +34,7 @@ export function documentedLoss(outcome: Outcome): DocumentedLoss | null {
     const loss = lossOf(ghost, nodes);
     return loss === null ? null : quorumReason(loss);
   }
-  if (hasWaitExpired(outcome, controller.image)) return 'wait expired';
-  return isUnranked(outcome, controller.image) ? 'logs unranked' : null;
+  return hasWaitExpired(outcome, controller.image) ? 'wait expired' : null;
 }
 
 /** The newest committed record that the rollback erased, if only one node still has it. */
@@ -71,24 +67,6 @@ function hasWaitExpired({ ghost: { rolledBack, committed }, nodes, move }: Outco
   const known = [...isr, ...elr, ...lossy.map(({ node }) => node)];
   const isUncompared = ({ node }: LocalState): boolean => !isLive(image.brokers.get(node)) || !known.includes(node);
   return holders.length > 0 && holders.every((holder) => holder.node !== rolledBack.node && isUncompared(holder));
-}
-
-/**
- * The rolled-back node was elected although a live one has the records. Either that one is not eligible and has a later last term, and
- * the election is marked as uncompared. Or it is eligible, and the rollback brought back a later last term than its own.
- */
-function isUnranked({ ghost, nodes, nodesBefore }: Outcome, image: MetadataImage): boolean {
-  const { leader, leaderTerm, uncomparedTerm, elr, lossy } = partitionOf(image);
-  const elected = nodesBefore.find(({ node }) => node === leader && node === ghost.rolledBack?.node);
-  if (image.featureLevel >= FeatureLevel.V7 || elected === undefined || ghost.rolledBack === null) return false;
-  if (heldBy(elected.disk, ghost.committed) >= heldBy(ghost.rolledBack, ghost.committed)) return false;
-  const own = reportOf(elected.disk);
-  const holders = lossy.filter(
-    ({ node }) => isLive(image.brokers.get(node)) && holdsCommitted(present(nodes[node - 1], 'a node').disk, ghost),
-  );
-  const eligible = holders.find(({ node }) => elr.includes(node));
-  if (eligible !== undefined) return own.lastTerm > eligible.lastTerm;
-  return uncomparedTerm === leaderTerm && own.end > 0 && holders.some(({ lastTerm }) => lastTerm > own.lastTerm);
 }
 
 function quorumReason({ record, rolledBack, lagging }: Loss): DocumentedLoss | null {

@@ -7,7 +7,7 @@
  */
 import type { Policy } from '../../raft/index.ts';
 import { describeMessage } from '../../raft/index.ts';
-import { FeatureLevel, THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
+import { THIS_SOFTWARE } from '../../src/platform/feature-level/index.ts';
 import { begin, type Beginning } from './beginning.ts';
 import { Broken } from './ghost.ts';
 import { describeMove, type Grain, type Move, movesOf } from './move.ts';
@@ -52,7 +52,7 @@ export const DEFAULTS = {
   depth: Infinity,
   seconds: 60,
   policies: ['quorum', 'isr'],
-  levels: [...new Set([FeatureLevel.V6, THIS_SOFTWARE.maxLevel])],
+  levels: [THIS_SOFTWARE.maxLevel],
   grains: ['fine', 'coarse', 'exchange'],
   beginnings: ['start', 'led', 'diverged'],
   reach: 1,

@@ -21,26 +21,25 @@ export class SmallWorld {
    */
   make(world: World, move: Move): boolean | DocumentedLoss {
     const { parts } = this;
-    const nodesBefore = parts.ghost(world).rolledBack === null ? null : parts.nodes(world);
+    const wasRolledBack = parts.ghost(world).rolledBack !== null;
     try {
       if (!makeMove(parts, world, move)) return false;
       this.#check(world);
     } catch (error) {
-      const loss = error instanceof Lost ? this.#documentedLoss(world, move, nodesBefore) : null;
+      const loss = error instanceof Lost ? this.#documentedLoss(world, move, wasRolledBack) : null;
       if (loss === null) throw error;
       return loss;
     }
     // That leader can commit from now on, and the restart guard no longer protects later elections.
-    const loss = parts.setup.policy === 'quorum' ? this.#documentedLoss(world, move, nodesBefore) : null;
+    const loss = parts.setup.policy === 'quorum' ? this.#documentedLoss(world, move, wasRolledBack) : null;
     return loss === 'deposed leader trusted' ? loss : true;
   }
 
-  /** `nodesBefore` is null if no disk had been rolled back before the move. */
-  #documentedLoss(world: World, move: Move, nodesBefore: readonly LocalState[] | null): DocumentedLoss | null {
-    if (nodesBefore === null) return null;
+  #documentedLoss(world: World, move: Move, wasRolledBack: boolean): DocumentedLoss | null {
+    if (!wasRolledBack) return null;
     const { parts } = this;
     const after = { nodes: parts.nodes(world), ghost: parts.ghost(world), controller: parts.controller(world) };
-    return documentedLoss({ move, nodesBefore, ...after });
+    return documentedLoss({ move, ...after });
   }
 
   #check(world: World): void {

@@ -116,7 +116,7 @@ function* partitionGaps(stage: GrowthStage, named: NamedPartition): Generator<Ga
   else if (replicas.some((node) => stage.drained.has(node))) yield { goal: 'drains', text, isFixable: hasReceiver };
   if (!isWhole || stage.pinnedTopics.has(topic.name)) return;
   const possible = Math.min(3, replicas.length + spare.length);
-  const grows = (topic.internal || !stage.shape.upgraded) && (partition.replication === 'isr' || possible === 3);
+  const grows = partition.replication === 'isr' || possible === 3;
   if (grows && replicas.length < possible)
     yield {
       goal: 'copies',

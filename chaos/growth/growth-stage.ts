@@ -1,4 +1,5 @@
 /** The cluster of a `growth` seed, and what its operator knows. The checkers judge by this, and not by Autopilot's own facts. */
+import { FLOOR_LEVEL } from '../../src/platform/feature-level/index.ts';
 import { present } from '../../raft/index.ts';
 import type { NewTopic } from '../../src/client/index.ts';
 import type { AutopilotMode, MetadataImage, Partition, Topic } from '../../src/cluster/metadata/index.ts';
@@ -68,13 +69,13 @@ export class GrowthStage extends Stage {
       `autopilot.interval.ms=${INTERVAL_MS}`,
       `autopilot.balance.min.bytes=${NEGLIGIBLE_BYTES}`,
       `disk.free.min.bytes=${RESERVE_BYTES}`,
-      ...(shape.upgraded ? ['feature.level.initial=5'] : []),
+      ...(shape.upgraded ? [`feature.level.initial=${FLOOR_LEVEL}`] : []),
       ...(shape.replicas > 0 ? [`default.replication.factor=${shape.replicas}`] : []),
     ];
     const { nodes, founders: voters, workload } = shape;
     super({ seed, nodes, voters, settings, segmentBytes: workload.segmentBytes, watchesMarkers: false });
     this.shape = shape;
-    this.mode = shape.upgraded ? 'off' : shape.mode;
+    this.mode = shape.mode;
     const random = this.random('machines');
     for (const node of this.cluster.numbers()) {
       if (shape.racks > 0) this.#racks.set(node, `rack-${random.below(shape.racks)}`);

@@ -40,7 +40,7 @@ export interface GrowthShape {
   /** `default.replication.factor`. 0: not set. */
   readonly replicas: number;
   readonly mode: AutopilotMode;
-  /** Founded at feature level 5, and upgraded at once. Like `off`, it gets the mode `balance` before the end. */
+  /** Founded at the floor, and upgraded at once. */
   readonly upgraded: boolean;
   /** How many racks the nodes are drawn into. 0: none. */
   readonly racks: number;

@@ -28,8 +28,7 @@ export async function claimedFailures(stage: GrowthStage): Promise<number> {
     verdict === 'healthy' &&
     claimed === 0 &&
     serving.length >= 3 &&
-    stage.shape.mode !== 'off' &&
-    !stage.shape.upgraded
+    stage.shape.mode !== 'off'
   )
     violated('N9', `the nodes ${serving.join()} are healthy, and survive no failure`);
   return claimed;

@@ -11,7 +11,7 @@ import { SmallWorld } from '../../chaos/explore/small-world.ts';
 import type { Budget, World } from '../../chaos/explore/world-parts.ts';
 import { present } from '../../raft/index.ts';
 
-const QUORUM = { policy: 'quorum', level: 6, inOrder: true, prompt: false } as const;
+const QUORUM = { policy: 'quorum', level: 9, inOrder: true, prompt: false } as const;
 const FAULTLESS: Budget = { ...BUDGET, crashes: 0, cuts: 0, stalls: 0 };
 const SEARCHES = 9 * (1 + DEFAULTS.levels.length);
 
@@ -108,7 +108,7 @@ describe('the exploration of the core', () => {
 });
 
 /** Makes moves such as `exchange 1 2`. All but the last must be possible. */
-function play(policy: 'isr' | 'quorum', schedule: string, level = 6) {
+function play(policy: 'isr' | 'quorum', schedule: string, level = 9) {
   const small = new SmallWorld({ policy, level, inOrder: true, prompt: true });
   const world = small.parts.first({ ...BUDGET, crashes: 5 });
   let outcome: boolean | string = true;
@@ -162,10 +162,10 @@ describe.each(DEFAULTS.levels)('the exploration of ISR elections at level %i', (
     expect(partitionAfter(schedule).leader).toBe(1);
   });
 
-  it('tolerates a rollback to an earlier term only below level 7', () => {
+  it('loses nothing by a rollback to an earlier term', () => {
     const twoTerms = `${COMMITTED}, copy 1, appoint 2, propose 2, exchange 1 2, exchange 2 3, stop 3, rollback 1`;
     const { outcome } = play('isr', `${twoTerms}, long-outage 2`, level);
-    expect(outcome).toBe(level < 7 ? 'logs unranked' : true);
+    expect(outcome).toBe(true);
   });
 
   it('tolerates the loss when both other replicas stay away', () => {
@@ -176,12 +176,12 @@ describe.each(DEFAULTS.levels)('the exploration of ISR elections at level %i', (
   it('elects a complete replica outside the ELR over a rolled-back one', () => {
     const schedule = 'propose 1, exchange 1 3, stop 2, start 2, rollback 1, exchange 2 3, stop 3, start 3';
     // Its matched term shows that the absent replica has no more, so there is no wait.
-    expect(partitionAfter(`${schedule}, ${level < 7 ? 'long-outage' : 'outage'} 3 2`).leader).toBe(2);
+    expect(partitionAfter(`${schedule}, outage 3 2`).leader).toBe(2);
   });
 
   it('tolerates no loss without the rollback, the expiry or the absence of the last copy', () => {
     const { ghost, nodes, controller } = play('isr', `${THIRD_LAGS}, rollback 2, start 2, start 3, expire`, level);
-    const lost = { move: moveOf('expire', 1), nodesBefore: nodes, nodes, ghost, controller };
+    const lost = { move: moveOf('expire', 1), nodes, ghost, controller };
     expect(documentedLoss(lost)).toBe('wait expired');
     expect(documentedLoss({ ...lost, ghost: { ...ghost, rolledBack: null } })).toBeNull();
     expect(documentedLoss({ ...lost, move: moveOf('start', 3) })).toBeNull();

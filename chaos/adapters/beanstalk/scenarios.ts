@@ -37,7 +37,6 @@ async function kickSome(user: User, client: BeanstalkClient, source: Source): Pr
 
 export const beanstalkTubes: Scenario = {
   protocols: ['beanstalk'],
-  worksAtLevel2: true,
   start(context) {
     const { name, ledger, lockMs } = context;
     const long = { source: new Source(context, ledger.queue(`${name}-long`)), lockMs, buries: true };

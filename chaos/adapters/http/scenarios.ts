@@ -56,7 +56,6 @@ async function operate(context: ScenarioContext, user: User, queue: TrackedQueue
 
 export const httpQueue: Scenario = {
   protocols: [],
-  worksAtLevel2: true,
   async start(context) {
     const { name, ledger } = context;
     await createQueue(context, name);

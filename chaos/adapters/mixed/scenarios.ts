@@ -45,7 +45,6 @@ function producersOf(context: ScenarioContext, plan: SendPlan): Record<string, P
 /** Three producers and three consumers of different protocols share one queue, with each other and with AMQP scenarios. */
 export const crossing: Scenario = {
   protocols: ['stomp', 'beanstalk', 'rocketmq', 'rocketmq.grpc'],
-  worksAtLevel2: true,
   async start(context) {
     const queue = await context.sharedQueue();
     await context.user('setup').sleep(50);

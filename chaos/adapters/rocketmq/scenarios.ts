@@ -51,7 +51,6 @@ function spawnProducers(context: ScenarioContext, plan: SendPlan, queues: number
 /** A pull consumer with a tag filter, committed offsets, retries and dead letters, and one whose offset is reset. */
 export const rocketPull: Scenario = {
   protocols: PROTOCOLS,
-  worksAtLevel2: true,
   async start(context) {
     const { name: topic, name: group, ledger, random } = context;
     const queues = 1 + random.below(2);
@@ -74,7 +73,6 @@ export const rocketPull: Scenario = {
 /** Two gRPC groups on one topic. The first has a simple and a push consumer and dead letters, and the second a filter. */
 export const rocketLeases: Scenario = {
   protocols: PROTOCOLS,
-  worksAtLevel2: true,
   async start(context) {
     const { name: topic, name: group, ledger, random } = context;
     const partitions = 1 + random.below(2);

@@ -145,7 +145,6 @@ async function comeAndGo(
  */
 export const stompTopics: Scenario = {
   protocols: ['stomp'],
-  worksAtLevel2: true,
   async start(context) {
     const { ledger } = context;
     const virtual = { source: new Source(context, ledger.queue('Consumer.A.VirtualTopic.news')) };

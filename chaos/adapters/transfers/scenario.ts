@@ -108,7 +108,6 @@ async function readEvents(context: ScenarioContext, user: User, events: TrackedQ
 export const transfers: Scenario = {
   protocols: ['amqp', 'stomp', 'openwire'],
   settings: ['amqp.guest.loopback.only=false'],
-  worksAtLevel2: true,
   async start(context) {
     const { name, ledger, random } = context;
     const events = ledger.queue(`${name}.events`, { topic: null });

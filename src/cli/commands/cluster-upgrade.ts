@@ -1,15 +1,13 @@
 /** `flotilla cluster upgrade`, and the version information in `flotilla cluster status`. */
 import { ifGoneForGood } from '../../cluster/metadata/index.ts';
-import { describeLevels, FeatureLevel, FIRST_RELEASE, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
+import { describeLevels, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 
-/** The optional fields are missing if the answering node runs the first release. */
 interface VersionStatus {
-  readonly node: number;
-  readonly featureLevel?: number;
+  readonly featureLevel: number;
   readonly brokers: readonly { readonly node: number; readonly software?: Software | null }[];
 }
 
@@ -19,7 +17,6 @@ export interface UpgradeOptions {
 }
 
 function softwareOf(status: VersionStatus, node: number): Software | null {
-  if (status.featureLevel === undefined && node === status.node) return FIRST_RELEASE;
   return status.brokers.find((broker) => broker.node === node)?.software ?? null;
 }
 
@@ -28,7 +25,7 @@ export function versionText(status: VersionStatus, node: number): string | null 
   return software === null ? null : `${software.version} (${describeLevels(software)})`;
 }
 
-export function featureLevelText({ featureLevel = FeatureLevel.Base, brokers }: VersionStatus): string {
+export function featureLevelText({ featureLevel, brokers }: VersionStatus): string {
   const common = Math.min(...brokers.map(({ software }) => software?.maxLevel ?? featureLevel));
   if (brokers.length === 0 || common <= featureLevel) return String(featureLevel);
   return `${featureLevel} (all nodes support ${common}: run \`flotilla cluster upgrade\`)`;
@@ -36,7 +33,7 @@ export function featureLevelText({ featureLevel = FeatureLevel.Base, brokers }: 
 
 export async function clusterUpgrade(context: CliContext, { level, dryRun = false }: UpgradeOptions): Promise<void> {
   const status: VersionStatus = await context.access.status();
-  const from = status.featureLevel ?? FeatureLevel.Base;
+  const from = status.featureLevel;
   const to =
     level ?? Math.max(THIS_SOFTWARE.maxLevel, ...status.brokers.map(({ software }) => software?.maxLevel ?? from));
   if (to !== from) {
@@ -52,7 +49,7 @@ export async function clusterUpgrade(context: CliContext, { level, dryRun = fals
   });
 }
 
-/** The controller checks this too, but the request may go to an old node that does not serve UpdateFeatures. */
+/** The controller checks this too, but its refusal names no next step. */
 function requireSupport(status: VersionStatus, level: number): void {
   const outdated = status.brokers.flatMap(({ node }) => {
     const software = softwareOf(status, node);

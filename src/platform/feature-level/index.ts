@@ -92,9 +92,6 @@ export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FLOOR_LEVEL
 /** The levels whose stored data this release opens. */
 export const READABLE_LEVELS: LevelRange = { minLevel: FeatureLevel.Base, maxLevel: THIS_SOFTWARE.maxLevel };
 
-/** Assumed for a node that advertises nothing. */
-export const FIRST_RELEASE: Software = { version: '0.1.0', minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.Base };
-
 export function supportsLevel({ minLevel, maxLevel }: LevelRange, level: number): boolean {
   return minLevel <= level && level <= maxLevel;
 }
@@ -103,15 +100,13 @@ export function describeLevels({ minLevel, maxLevel }: LevelRange): string {
   return minLevel === maxLevel ? `level ${minLevel}` : `levels ${minLevel} to ${maxLevel}`;
 }
 
-/** Reads a range from a protobuf message, where an absent field is 0. */
+/** Reads a range from a protobuf message. The first release sends none. */
 export function readLevelRange(message: {
   readonly minLevel?: number | null;
   readonly maxLevel?: number | null;
 }): LevelRange {
-  return {
-    minLevel: Math.max(message.minLevel ?? 0, FeatureLevel.Base),
-    maxLevel: Math.max(message.maxLevel ?? 0, FeatureLevel.Base),
-  };
+  const known = (level?: number | null): number => Math.max(level ?? 0, READABLE_LEVELS.minLevel);
+  return { minLevel: known(message.minLevel), maxLevel: known(message.maxLevel) };
 }
 
 /** Why `node` cannot join a cluster at `level`; null if it can. */

@@ -12,7 +12,7 @@ import { directoryId, groupId, incarnation, nodeId, offset, term } from '../../.
 import type { GroupId, Message, NodeId } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/peer.js';
 import type { Endpoint } from '../../platform/ports/index.ts';
-import { FIRST_RELEASE, readLevelRange } from '../../platform/feature-level/index.ts';
+import { readLevelRange } from '../../platform/feature-level/index.ts';
 import type { FlowId } from './flow-queue.ts';
 import { FrameError, given, named, whole } from './frame-error.ts';
 import { decodeMessage } from './message-decoder.ts';
@@ -198,7 +198,7 @@ function decodeIdentity(wire: flotilla.peer.Identity.$Properties | null | undefi
     node: nodeId(whole(sender.node, 'node')),
     incarnation: incarnation(named(sender.incarnation, 'incarnation')),
     directory: directoryId(named(sender.directory, 'directory')),
-    software: { version: sender.version || FIRST_RELEASE.version, ...readLevelRange(sender) },
+    software: { version: sender.version || '0.1.0', ...readLevelRange(sender) },
     clusterId: sender.clusterId || null,
     empty: sender.empty === true,
     ...(end > 0 && { registeredIn: { term: term(whole(sender.registeredTerm, 'registered term')), end } }),

@@ -5,7 +5,7 @@ import { byteCount, directoryId, incarnation, nodeId } from '../../../raft/index
 import type { FrameItem, Hello } from '../../../src/replication/peer/frame-item.ts';
 import { decodeFrame, frameOf } from '../../../src/replication/peer/frame.ts';
 import type { Connection } from '../../../src/platform/ports/index.ts';
-import { THIS_SOFTWARE, FIRST_RELEASE } from '../../../src/platform/feature-level/index.ts';
+import { THIS_SOFTWARE } from '../../../src/platform/feature-level/index.ts';
 import { appendOf, DATA_GROUP, endpointOf, PeerRig } from './peer-rig.ts';
 
 /** A connection to a node that is spoken by hand. */
@@ -71,7 +71,7 @@ describe('a handshake', () => {
   it('of an old node is accepted until the feature level rises, and then refused with the remedy', async () => {
     const rig = new PeerRig('levels');
     const one = rig.start(1);
-    const two = rig.start(2, { identity: { software: FIRST_RELEASE } });
+    const two = rig.start(2, { identity: { software: { version: '0.1.0', minLevel: 1, maxLevel: 1 } } });
     await rig.connect(one, two);
     one.transport.requireFeatureLevel(2);
     await rig.runFor(5000);
