@@ -1,4 +1,4 @@
-/** The record of which configs of a queue an operator has overridden. Feature level 4; config-layers.ts has the rules. */
+/** The record of which configs of a queue an operator has overridden. config-layers.ts has the rules. */
 import type { flotilla } from '../../generated/metadata.js';
 import type { Overridden, Topic } from './image.ts';
 

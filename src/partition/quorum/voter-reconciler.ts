@@ -17,7 +17,6 @@ import type { Clock } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportQuorumVoters } from '../../cluster/controller/index.ts';
 import { machineOf, partitionVoters, reachesTarget, targetVoters } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
-import { FLOOR_LEVEL } from '../../platform/feature-level/index.ts';
 import { Periodic } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
@@ -76,8 +75,6 @@ export class VoterReconciler {
   /** A leader waits until the image shows its own term. The image is then newer than any that its predecessors acted on. */
   #ledGroups(): readonly LedGroup[] {
     const image = this.#ports.image();
-    // The metadata group also runs below the floor, where its members may not read a change of voters.
-    if (image.featureLevel < FLOOR_LEVEL) return [];
     const groups: LedGroup[] = [];
     const add = (name: string, replica: Replica, nodes: readonly NodeId[], record: PartitionRecord | null): void => {
       const recorded = record === null ? image.voters : partitionVoters(record);

@@ -1,10 +1,11 @@
 /** Backups of a degraded cluster, and restores into a cluster that is set up differently. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Stage } from '../../../chaos/workload/index.ts';
 import { blobsOf } from '../../../src/backup/index.ts';
 import { blobKey } from '../../../src/backup/repository.ts';
 import { sendMetadata } from '../../../src/backup/restore/requests.ts';
-import { GroupAdmin, Producer } from '../../../src/client/index.ts';
+import { GroupAdmin, KafkaClient, Producer } from '../../../src/client/index.ts';
+import { FEATURE_NAME, FLOOR_LEVEL } from '../../../src/platform/feature-level/index.ts';
 import { acl } from '../../security/sasl-cluster.ts';
 import { CLUSTER, leaveOut, on, settle } from '../../cluster/controller/autopilot/autopilot-rig.ts';
 import { Backup, clientOf, committedRecords, offsetsOf } from '../../rigs/restore-rig.ts';
@@ -199,4 +200,19 @@ it('keeps pinned partitions on their nodes where it can, and the settings of Aut
     const warnings = [expect.stringContaining('no longer pinned')];
     expect(await restored('same', 3)).toEqual({ pins: { 0: [3], 1: [2], 2: [3] }, configs, warnings: [] });
     expect(await restored('small', 2)).toEqual({ pins: { 1: [2] }, configs, warnings });
+  }));
+
+it('refuses a target below the floor before it writes', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    const backup = await Backup.of(stage);
+    const target = await backup.replacement({ nodes: 1 });
+    const { any } = KafkaClient.prototype;
+    const finalizedFeatures = [{ name: FEATURE_NAME, maxVersionLevel: FLOOR_LEVEL - 1 }];
+    const spy = vi.spyOn(KafkaClient.prototype, 'any').mockImplementation(async function (...args) {
+      return { ...(await any.apply(this, args)), finalizedFeatures };
+    });
+    onTestFinished(() => spy.mockRestore());
+    await expect(backup.restore(target)).rejects.toThrow(`below feature level ${FLOOR_LEVEL}`);
+    expect(topicsOf(target)).toEqual([]);
   }));

@@ -110,7 +110,8 @@ describe('the controller', () => {
     rig.log.depose();
     rig.log.lead(2);
     await rig.clock.settle();
-    expect(rig.log.committed.length).toBe(1);
+    const kinds = rig.log.committed.flatMap(({ records }) => records.map(({ kind }) => kind));
+    expect(kinds.filter((kind) => kind !== 'cluster-event')).toEqual(['cluster-created', 'feature-level-set']);
   });
 
   it('that does not lead says who does, and changes nothing', async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { migratedQueueConfigs, withUpgradeTime } from '../../../src/cluster/controller/membership/migrations.ts';
+import { floorRecords } from '../../../src/cluster/controller/membership/migrations.ts';
 import { applyRecords, emptyImage } from '../../../src/cluster/metadata/index.ts';
 import { Scene } from './scene.ts';
 
@@ -22,13 +22,12 @@ it('gives a queue of level 2 the configs of a new one, and keeps what an operato
     { kind: 'config-set', scope, key: 'queue.delivery.limit', value: '4' },
     { kind: 'config-set', scope, key: 'queue.ttl.ms', value: '5' },
   ]);
-  const migrated = apply(stored, migratedQueueConfigs({ ...stored, featureLevel: 2 }));
+  const migrated = apply(stored, floorRecords({ ...stored, featureLevel: 2 }, 0));
   expect(migrated.topicsById.get(topicId).configs).toEqual(new Map([...configs, ['queue.ttl.ms', '5']]));
-  expect(migratedQueueConfigs({ ...stored, featureLevel: 3 })).toEqual([]);
+  expect(floorRecords({ ...stored, featureLevel: 3 }, 0)).toMatchObject([{ kind: 'feature-level-set' }]);
 });
 
 it('records the time only of a raise from below level 5', () => {
-  const timeFrom = (featureLevel) =>
-    withUpgradeTime({ ...emptyImage(), featureLevel }, [{ kind: 'feature-level-set', level: 8 }], 7)[0].upgradedAt;
+  const timeFrom = (featureLevel) => floorRecords({ ...emptyImage(), featureLevel }, 7)[0].upgradedAt;
   expect([4, 5].map(timeFrom)).toEqual([7, undefined]);
 });

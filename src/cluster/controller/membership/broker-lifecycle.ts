@@ -20,7 +20,6 @@ import type { LogSink } from '../../../platform/ports/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import type { Outcome } from '../commands/command.ts';
 import type { ControllerClient } from '../commands/controller-client.ts';
-import { FLOOR_LEVEL } from '../../../platform/feature-level/index.ts';
 import type { FoundReplica } from '../commands/broker-reports.ts';
 import type { Refusal } from '../commands/refusal.ts';
 import type { BrokerHeartbeat, RegisterBroker } from './broker-command.ts';
@@ -203,8 +202,6 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { registration, client, found, sink, persistIncarnation } = this.#ports;
-    // Below the floor, the controller may be of a release that would register a worker without its machine.
-    if (registration.machine !== undefined && this.#ports.image().featureLevel < FLOOR_LEVEL) return;
     const command: RegisterBroker = { kind: 'register-broker', ...registration, found: found() };
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');
     if (!this.#running || outcome.kind !== 'answer') return;

@@ -138,7 +138,7 @@ export function verdictBasis(state: SchemaState, subject: string, references: re
     { compatibility, normalize, mode },
     compared.map(({ id }) => id),
     references.map((reference) => findReferenced(state, subject, reference) ?? null),
-    // Without a contract, it is the text that a controller of feature level 3 expects.
+    // Nodes of different releases compare this text, so its form is fixed.
     ...(contract.some((each) => each !== undefined) ? contract : []),
   ]);
 }
