@@ -32,11 +32,20 @@ const store = db.transaction((messages) => {
   db.prepare('INSERT OR REPLACE INTO offsets VALUES (?, ?, ?)').run(topicId, partition, offset + 1);
 });
 
+// Without this, the next start would handle a dead letter's message again.
+const pass = db.transaction(({ topicId, partition, offset }) => {
+  if (offset < nextOffset({ topicId, partition })) return;
+  db.prepare('INSERT OR REPLACE INTO offsets VALUES (?, ?, ?)').run(topicId, partition, offset + 1);
+});
+
 const client = await connect(process.env.BOOTSTRAP ?? '127.0.0.1:9092');
 // `immediate` takes the write lock before the offset is read.
 const consumer = await client.consume('payments', (messages) => store.immediate(messages), {
   group: 'payments-database',
   batch: 500,
+  // A message that fails for about 70 seconds moves to the queue payments.payments-database.dlq.
+  maxAttempts: 20,
+  onDeadLetter: (message) => pass.immediate(message),
   // The database decides where to start, also after it was restored from a backup. The group's own offsets only show the lag.
   onAssigned(partitions) {
     console.log(`reading ${partitions.length} partitions`);

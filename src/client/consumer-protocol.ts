@@ -20,8 +20,10 @@ function decodeList<T>(bytes: Uint8Array, newest: number, decode: (version: numb
   }
 }
 
-export function encodeSubscription(topics: readonly string[]): Uint8Array {
-  return asVersionZero(codec.encodeData(consumerProtocolSubscription, 0, { topics, ownedPartitions: [] }).finish());
+export function encodeSubscription(topics: readonly string[], userData: Uint8Array | null = null): Uint8Array {
+  return asVersionZero(
+    codec.encodeData(consumerProtocolSubscription, 0, { topics, userData, ownedPartitions: [] }).finish(),
+  );
 }
 
 export function decodeSubscription(bytes: Uint8Array): readonly string[] {
@@ -33,8 +35,8 @@ export function decodeSubscription(bytes: Uint8Array): readonly string[] {
   );
 }
 
-export function encodeAssignment(assignedPartitions: Assignment): Uint8Array {
-  return asVersionZero(codec.encodeData(consumerProtocolAssignment, 0, { assignedPartitions }).finish());
+export function encodeAssignment(assignedPartitions: Assignment, userData: Uint8Array | null = null): Uint8Array {
+  return asVersionZero(codec.encodeData(consumerProtocolAssignment, 0, { assignedPartitions, userData }).finish());
 }
 
 export function decodeAssignment(bytes: Uint8Array): Assignment {
@@ -44,4 +46,13 @@ export function decodeAssignment(bytes: Uint8Array): Assignment {
       .decodeData(schema, version, bytes, VERSION_BYTES)
       .assignedPartitions.map(({ topic, partitions }) => ({ topic, partitions })),
   );
+}
+
+/** Null if there is none. */
+export function decodeUserData(kind: 'subscription' | 'assignment', bytes: Uint8Array): Uint8Array | null {
+  const schema = kind === 'subscription' ? consumerProtocolSubscription : consumerProtocolAssignment;
+  const decode = (version: number): (Uint8Array | null)[] => [
+    codec.decodeData(schema, version, bytes, VERSION_BYTES).userData,
+  ];
+  return decodeList(bytes, schema.versions[1], decode)[0] ?? null;
 }

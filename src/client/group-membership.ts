@@ -4,13 +4,20 @@ import type { ErrorName } from '../kafka-wire/index.ts';
 import type { BrokerLink } from './broker-link.ts';
 import { ClientError, refuseUnlessOk } from './client-error.ts';
 import type { ClusterMetadata } from './cluster-metadata.ts';
-import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from './consumer-protocol.ts';
+import {
+  decodeAssignment,
+  decodeSubscription,
+  decodeUserData,
+  encodeAssignment,
+  encodeSubscription,
+} from './consumer-protocol.ts';
+import type { Assignment } from './consumer-protocol.ts';
 import { GroupAdmin } from './group-admin.ts';
 import type { KafkaClient } from './kafka-client.ts';
 import type { PartitionOffset, TopicPartition } from './leader-requests.ts';
 
 const PROTOCOL = { protocolType: 'consumer', protocolName: 'range' };
-const SESSION_TIMEOUT_MS = 10_000;
+export const SESSION_TIMEOUT_MS = 10_000;
 const HEARTBEAT_INTERVAL_MS = 1000;
 /** A member reads on for this long while it looks for a new coordinator, which keeps the group's assignment. */
 const FAILOVER_MS = SESSION_TIMEOUT_MS / 2;
@@ -53,6 +60,12 @@ export interface MembershipOptions {
   readonly onConfirmed?: () => void;
   /** Commits leave out the topics that the user may not read. */
   readonly skipsDenied?: boolean;
+  readonly userData?: {
+    /** Of this member's subscription. It is asked at each join. */
+    offer(): Uint8Array | null;
+    /** The group leader turns that of all subscriptions into that of each assignment. */
+    divide(offers: readonly (Uint8Array | null)[]): (assignment: Assignment) => Uint8Array | null;
+  };
 }
 
 export class GroupMembership {
@@ -75,6 +88,7 @@ export class GroupMembership {
   /** Set while a join waits for the other members. */
   #joinLink: BrokerLink | null = null;
   #isJoinCancelled = false;
+  #userData: Uint8Array | null = null;
 
   /** `topics` is asked at each join. */
   constructor(
@@ -118,6 +132,11 @@ export class GroupMembership {
 
   get credentials(): { readonly group: string; readonly memberId: string; readonly generation: number } {
     return { group: this.#groupId, memberId: this.#memberId, generation: this.#generationId };
+  }
+
+  /** Of the last assignment. */
+  get userData(): Uint8Array | null {
+    return this.#userData;
   }
 
   /** A commit got no response, and the coordinator would still accept it. */
@@ -226,7 +245,9 @@ export class GroupMembership {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       protocolType: PROTOCOL.protocolType,
-      protocols: [{ name: PROTOCOL.protocolName, metadata: encodeSubscription(topics) }],
+      protocols: [
+        { name: PROTOCOL.protocolName, metadata: encodeSubscription(topics, this.#options.userData?.offer()) },
+      ],
     };
     const link = await this.#client.link(node);
     if (this.#isJoinCancelled) throw new ClientError('closed', 'the consumer has stopped');
@@ -242,6 +263,7 @@ export class GroupMembership {
     if (synced === null) return null;
     refuseUnlessOk(synced.errorCode, `sync group ${groupId}`);
     this.#generationId = generationId;
+    this.#userData = decodeUserData('assignment', synced.assignment);
     this.#isStable = true;
     this.#compared = null;
     const now = this.#client.ports.clock.now();
@@ -263,6 +285,9 @@ export class GroupMembership {
     const subscribed = [...new Set(subscriptions.flatMap(({ topics }) => topics))];
     await this.#client.refresh([...new Set([...this.#topics(), ...subscribed])]);
     this.#assignedCounts = new Map(subscribed.map((topic) => [topic, this.#partitionCount(topic)]));
+    const userDataOf = this.#options.userData?.divide(
+      members.map(({ metadata }) => decodeUserData('subscription', metadata)),
+    );
     return subscriptions.map((member) => {
       const ranges = member.topics.map((topic) => {
         const peers = subscriptions.filter(({ topics }) => topics.includes(topic));
@@ -271,7 +296,7 @@ export class GroupMembership {
         const first = boundary(rank);
         return { topic, partitions: Array.from({ length: boundary(rank + 1) - first }, (_, at) => first + at) };
       });
-      return { memberId: member.memberId, assignment: encodeAssignment(ranges) };
+      return { memberId: member.memberId, assignment: encodeAssignment(ranges, userDataOf?.(ranges)) };
     });
   }
 

@@ -48,6 +48,26 @@ export async function resolveOffsets(
   }));
 }
 
+/** One attempt. Where the records of the terms up to `term` end. The offset is -1 if the leader knows only earlier terms. */
+export function termEnds(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+  term: number,
+): Promise<PartitionResults<{ readonly offset: number }>> {
+  return onLeaders(client, partitions, async (node, led) => {
+    const topics = byTopic(led, ({ topic, partition }) => {
+      const current = client.leaderOf(topic, partition)?.term ?? -1;
+      // A replaced leader would give the end of its log for its own term.
+      return { partition, currentLeaderEpoch: current, leaderEpoch: Math.min(term, current - 1) };
+    }).map(({ name, ...rest }) => ({ topic: name, ...rest }));
+    const response = await client.on(node, API_TABLE.offsetForLeaderEpoch.schema, { replicaId: -1, topics });
+    return response.topics.map(({ topic, partitions: rows }) => ({
+      name: topic,
+      partitions: rows.map((row) => ({ ...row, partitionIndex: row.partition, offset: row.endOffset })),
+    }));
+  });
+}
+
 /** Deletes the records below each offset. */
 export async function deleteRecords(client: KafkaClient, offsets: readonly PartitionOffset[]): Promise<void> {
   await untilAllSucceed(client, offsets, () =>

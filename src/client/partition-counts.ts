@@ -7,7 +7,7 @@ export const countMetadata = (count: number): string => `flotilla.partitions=${c
 export function storedCounts(commits: readonly CommittedOffset[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const { topic, metadata } of commits) {
-    const [, count] = /^flotilla\.partitions=(\d{1,9})$/.exec(metadata ?? '') ?? [];
+    const [, count] = /^flotilla\.partitions=(\d{1,9})(?: |$)/.exec(metadata ?? '') ?? [];
     if (count !== undefined) counts.set(topic, Math.max(counts.get(topic) ?? 0, Number(count)));
   }
   return counts;

@@ -13,6 +13,7 @@ import type { Scenario, ScenarioContext } from '../scenario.ts';
 import { losingCommits } from '../transfers/lost-responses.ts';
 import type { User } from '../user.ts';
 import { Group } from './group.ts';
+import type { Consume } from './group.ts';
 
 /** Longer than a session and the rebalance after it. */
 const STALL_MS = 16_000;
@@ -41,7 +42,7 @@ class Run {
     const mayFail = (): void => {
       if (context.isBusy() && user.oneIn(8)) throw new Error('planned failure');
     };
-    const consume: Parameters<Group['serve']>[1] = async ({ client }, topics) => {
+    const consume: Consume = async ({ client }, topics, shared) => {
       const queue = await client.queue(this.queue);
       // Only `commit: 'transaction'` can make up for a caught failure before the first ack.
       const needsAck = user.oneIn(2);
@@ -73,7 +74,7 @@ class Run {
         for (const part of parts) await move(part);
         mayFail();
       };
-      const options = { group: context.name, timeout, commit: needsAck ? 'transaction' : 'handler' } as const;
+      const options = { ...shared, timeout, commit: needsAck ? 'transaction' : 'handler' } as const;
       return user.oneIn(3)
         ? client.consume(topics, (message) => moveBatch([message]), options)
         : client.consume(topics, moveBatch, { ...options, batch: 8 });

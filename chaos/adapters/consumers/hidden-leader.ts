@@ -10,15 +10,17 @@ function withoutLeader(metadata: ClusterMetadata, { topic, partition }: TopicPar
   return { ...metadata, topics: new Map(metadata.topics).set(topic, { ...known, partitions }) };
 }
 
-/** It also holds for the client's later forks. */
+/** It also holds for the client's later forks, and beside an earlier call. */
 export function hideLeader(kafka: KafkaClient, place: TopicPartition, isHidden: () => boolean): KafkaClient {
   const [fork, leaderOf] = [kafka.fork.bind(kafka), kafka.leaderOf.bind(kafka)];
   kafka.fork = () => hideLeader(fork(), place, isHidden);
   kafka.leaderOf = (topic, partition) =>
     topic === place.topic && partition === place.partition && isHidden() ? null : leaderOf(topic, partition);
+  const inner = Object.create(KafkaClient.prototype, Object.getOwnPropertyDescriptors(kafka)) as object;
   return Object.defineProperty(kafka, 'metadata', {
+    configurable: true,
     get(): ClusterMetadata {
-      const metadata = Reflect.get(KafkaClient.prototype, 'metadata', kafka);
+      const metadata = Reflect.get(inner, 'metadata', kafka) as ClusterMetadata;
       return isHidden() ? withoutLeader(metadata, place) : metadata;
     },
   });

@@ -24,7 +24,7 @@ class Run {
 
   serve(user: User): Promise<void> {
     const context = this.#context;
-    return this.group.serve(user, ({ client, kafka }, topics) => {
+    return this.group.serve(user, ({ client, kafka }, topics, shared) => {
       const running = new Set<string>();
       const handle = async (message: Message): Promise<void> => {
         const [value, lane] = [message.text(), `${message.topic} ${message.key}`];
@@ -40,7 +40,7 @@ class Run {
       const handleAll = async (messages: readonly Message[]): Promise<void> => {
         for (const message of messages) await handle(message);
       };
-      const options = { group: context.name, concurrency: user.pick(2, 8, 8) };
+      const options = { ...shared, concurrency: user.pick(2, 8, 8) };
       return user.oneIn(4)
         ? client.consume(topics, handleAll, { ...options, batch: 3 })
         : client.consume(topics, handle, options);

@@ -43,7 +43,7 @@ class Run {
 
   serve(user: User): Promise<void> {
     const context = this.#context;
-    return this.group.serve(user, ({ client, kafka }, topics) => {
+    return this.group.serve(user, ({ client, kafka }, topics, shared) => {
       hideLeader(kafka, { topic: this.group.topics[0], partition: 0 }, () => this.#isLeaderHidden);
       const handle = async (messages: readonly TopicMessage[]): Promise<void> => {
         const values = messages.map((message) => message.text());
@@ -62,7 +62,7 @@ class Run {
         );
       };
       const options: ConsumeOptions = {
-        group: context.name,
+        ...shared,
         commit: this.#inTransactions ? 'transaction' : 'handler',
         timeout: TIMEOUT_MS,
         maxAttempts: MAX_ATTEMPTS,

@@ -148,7 +148,9 @@ class ClusterClient implements Client {
     options: ConsumeOptions = {},
   ): Promise<ConsumerRunner> {
     const plan = await consumerPlan(this.#kafka, topics, handler, options, this.#onError);
-    return this.#start(() => new TopicConsumer(this.#queues, plan));
+    const consumer = this.#start(() => new TopicConsumer(this.#queues, plan));
+    await consumer.whenStarted();
+    return consumer;
   }
 
   listTopics(): Promise<TopicListing[]> {

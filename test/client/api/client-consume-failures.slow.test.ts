@@ -90,6 +90,72 @@ describe("commit: 'transaction'", () => {
   });
 });
 
+describe('a transaction that waits for room', () => {
+  const rethrow = (cause) => Promise.reject(new Error('cannot bill', { cause }));
+
+  it.each([
+    ['its call times out', { timeout: '2s' }, (commit) => commit],
+    ['its batch times out', { timeout: '2s', batch: 6 }, (commit) => commit],
+    ['the handler throws an error of its own', {}, (commit) => commit.catch(rethrow)],
+  ])('uses no attempt if %s', async (_case, options, wrap) => {
+    const { cluster, client, run, move, out } = await start(6, { maxLength: 2 });
+    const stalled = out.work(never, { concurrency: 1, prefetch: 1 });
+    await run(
+      client.consume('t', (given) => wrap(move([given].flat())), { ...IN_TRANSACTION, maxAttempts: 1, ...options }),
+    );
+    await cluster.pass(20_000);
+    await run(stalled.stop({ timeout: 0 }));
+    const seen = new Set();
+    out.work((job) => seen.add(job.json()));
+    await cluster.until(() => seen.size === 6, MINUTE);
+    expect(await run(client.describeQueue('t.g.dlq'))).toBeNull();
+  });
+});
+
+describe('onDeadLetter', () => {
+  const failOnLast = (message) => (message.offset === 2 ? Promise.reject(new Error('bad')) : null);
+
+  it.each([{}, { concurrency: 3 }, { batch: 9 }])('is retried before the position moves, with %j', async (options) => {
+    const { cluster, client, run, values, committed } = await start(3);
+    const calls = [];
+    let isDown = true;
+    const onDeadLetter = (message, error) => {
+      calls.push(`${message.id} ${error.message}`);
+      if (isDown) throw new Error('the database is down');
+    };
+    const handler = (given) => Promise.all([given].flat().map(failOnLast));
+    await run(client.consume('t', handler, { group: 'g', maxAttempts: 1, onDeadLetter, ...options }));
+    await cluster.until(() => calls.length === 3);
+    expect([await values('t.g.dlq'), await committed()]).toEqual([[2], { 't-0': 2 }]);
+    isDown = false;
+    await cluster.pass(5000);
+    expect([await values('t.g.dlq'), await committed()]).toEqual([[2], { 't-0': 3 }]);
+    expect(new Set(calls)).toEqual(new Set(['t:0:2 bad']));
+  });
+
+  it('keeps stored offsets from repeating a letter, whenever the consumer stops', async () => {
+    const { cluster, client, run, values } = await start(3);
+    let [stored, hasFailed] = [0, false];
+    const store = ({ offset }) => void (stored = offset + 1);
+    const handler = (message) => ((hasFailed = message.offset === 2), failOnLast(message) ?? store(message));
+    const onAssigned = (places) => places.map((place) => ({ ...place, offset: stored }));
+    for (let starts = 0; starts < 3; starts += 1) {
+      const consumer = await run(
+        client.consume('t', handler, { group: 'g', maxAttempts: 1, onAssigned, onDeadLetter: store }),
+      );
+      await (starts === 0 ? cluster.until(() => hasFailed) : cluster.pass(3000));
+      await run(consumer.stop());
+    }
+    expect(await values('t.g.dlq')).toEqual([2]);
+  });
+
+  it('needs maxAttempts', async () => {
+    const { client, failure } = await start(1);
+    const error = await failure(client.consume('t', ignore, { group: 'g', onDeadLetter: ignore }));
+    expect(error).toEqual(new TypeError('onDeadLetter needs maxAttempts'));
+  });
+});
+
 describe('deduplicate around a transaction', () => {
   const by = (message) => message.text();
   const inOrder = (handler) => async (given) => {
@@ -167,7 +233,7 @@ describe('without that option', () => {
 });
 
 describe('a call that hangs', () => {
-  it('is reported once after five minutes, is not ended, and holds up no later rebalance', async () => {
+  it('is reported once after five minutes, is not ended, and holds up only one rebalance', async () => {
     const { cluster, client, connect, run, create, send, errors } = await start(1);
     await create('u');
     const [calls, seen] = [[], []];
@@ -179,10 +245,14 @@ describe('a call that hangs', () => {
     expect([calls.length, calls[0].signal.aborted]).toEqual([1, false]);
     expect(errors).toMatchObject([{ message: expect.stringContaining('t:0:0 has been running for 5 minutes') }]);
     await run(connect().consume('u', handler, { group: 'g' }));
+    await cluster.pass(5 * MINUTE - 5000);
+    expect(calls[0].signal.aborted).toBe(false);
+    await cluster.pass(20_000);
+    expect(calls[0].signal.reason).toMatchObject({ kind: 'lock-lost' });
+    await run(connect().consume('u', handler, { group: 'g' }));
     await cluster.pass(2000);
     await send('u', ['x']);
     await cluster.until(() => seen.length === 1, 3000);
-    expect(calls[0].signal.reason).toMatchObject({ kind: 'lock-lost' });
   });
 
   it.each([{}, { concurrency: 1 }, { concurrency: 4 }])('is retried at its timeout, with %j', async (options) => {

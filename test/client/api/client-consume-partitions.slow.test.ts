@@ -314,21 +314,21 @@ it('has no lag figure while a new group joins, and counts no trimmed records', a
   const { cluster, client, run, create, send } = await startConsumerRig({ settings });
   await create('t');
   await send('t', upTo(10));
-  (await run(client.consume('t', ignore, { group: 'g' }))).pause();
+  const paused = client.consume('t', ignore, { group: 'g' }).then((consumer) => consumer.pause());
   await cluster.pass(1500);
   expect(await run(client.groupLag('g'))).toMatchObject({ lag: null, members: 1 });
-  await cluster.pass(5000);
+  await run(paused);
   await run(deleteRecords(cluster.client(), [{ topic: 't', partition: 0, offset: 7 }]));
   expect(await run(client.groupLag('g'))).toMatchObject({ lag: 3 });
 });
 
 it('says what to do about members with another assignor', async () => {
-  const { cluster, client, connect, run, create, failure } = await startConsumerRig();
+  const { cluster, client, connect, run, create } = await startConsumerRig();
   await create('t');
   const spy = intercept('JoinGroup', (request) => (request.protocols[0].name = 'RoundRobinAssigner'));
-  void (await run(connect().consume('t', ignore, { group: 'g' }))).done.catch(ignore);
+  const ending = (by) => by.consume('t', ignore, { group: 'g' }).then(({ done }) => done.catch((error) => error));
+  void ending(connect());
   await cluster.until(() => spy.mock.calls.some(([{ name }]) => name === 'SyncGroup'));
   spy.mockRestore();
-  const { done } = await run(client.consume('t', ignore, { group: 'g' }));
-  expect(await failure(done)).toMatchObject({ message: expect.stringContaining('Stop them first') });
+  expect(await run(ending(client))).toMatchObject({ message: expect.stringContaining('Stop them first') });
 });

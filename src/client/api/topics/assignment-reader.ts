@@ -8,6 +8,7 @@ import type { TopicPartition } from '../../leader-requests.ts';
 import type { CallSource } from './handler-call.ts';
 import { LoweredCommits } from './lowered-commits.ts';
 import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
+import { formatStart } from './start-bound.ts';
 import { lookUpStarts } from './start-offsets.ts';
 import type { TopicSelection } from './topic-selection.ts';
 
@@ -95,7 +96,8 @@ export class AssignmentReader {
         const polled = isFull ? [] : await consumer.poll();
         if (this.#hasOtherTopic()) return;
         for (const each of polled) this.#push(each);
-        for (const runner of active) runner.skipTo(consumer.position(runner.topic, runner.partition) ?? 0);
+        for (const runner of active)
+          runner.skipTo(consumer.position(runner.topic, runner.partition) ?? runner.position);
       }
     } finally {
       this.#hasEnded = true;
@@ -163,8 +165,8 @@ export class AssignmentReader {
   async #findStarts(): Promise<void> {
     const { kafka, shared } = this.#context;
     const onFound = (runner: PartitionRunner, offset: number): void => {
-      if (runner.lookup === null || this.#hasEnded) return;
-      runner.moveTo(offset);
+      if (this.#hasEnded) return;
+      runner.locate(offset);
       shared.onDrained();
     };
     const unplaced = (): readonly PartitionRunner[] => this.#runners.filter(({ lookup }) => lookup !== null);
@@ -173,10 +175,13 @@ export class AssignmentReader {
     const isInTrouble = ({ topic, partition }: TopicPartition): boolean =>
       kafka.leaderOf(topic, partition) === null || kafka.ports.clock.now() >= overdueAt;
     for (; unplaced().length > 0 && !this.#hasEnded && !kafka.closed; await kafka.sleep(IDLE_MS)) {
-      const lookups = [...groupBy(unplaced(), ({ lookup }) => lookup)].map(async ([place, runners]) => {
-        await kafka.refresh(topicsOf(runners));
-        if (place !== null) await lookUpStarts(kafka, runners, place, onFound);
-      });
+      const lookups = [...groupBy(unplaced(), ({ lookup }) => formatStart(lookup ?? 0)).values()].map(
+        async (runners) => {
+          const bound = runners[0]?.lookup ?? null;
+          await kafka.refresh(topicsOf(runners));
+          if (bound !== null) await lookUpStarts(kafka, runners, bound, onFound);
+        },
+      );
       const cause: unknown = (await Promise.allSettled(lookups)).find((each) => each.status === 'rejected')?.reason;
       const first = unplaced().find(isInTrouble);
       if (first === undefined || this.#hasEnded || kafka.closed) continue;

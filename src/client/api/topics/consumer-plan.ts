@@ -23,6 +23,7 @@ const OPTIONS = [
   'timeout',
   'maxAttempts',
   'deadLetterTopic',
+  'onDeadLetter',
   'onAssigned',
   'onRevoked',
   'onError',
@@ -81,7 +82,10 @@ export async function consumerPlan(
   const group = options.group === undefined ? null : text('group', options.group);
   const deadLetters = deadLetterPlan(options, group);
   const selection = selectTopics(topics, deadLetters);
-  const { onAssigned, onRevoked } = options;
+  const { onAssigned, onRevoked, onDeadLetter } = options;
+  if (onDeadLetter !== undefined) checkFunction('onDeadLetter', onDeadLetter);
+  if (onDeadLetter !== undefined && options.maxAttempts === undefined)
+    throw new TypeError('onDeadLetter needs maxAttempts');
   if (onAssigned !== undefined) checkFunction('onAssigned', onAssigned);
   if (onRevoked !== undefined) checkFunction('onRevoked', onRevoked);
   const timeoutMs = durationWithin('timeout', options.timeout);
@@ -115,7 +119,7 @@ export async function consumerPlan(
     needsAck,
     timeoutMs,
     deadLetters,
-    hooks: { onAssigned, onRevoked },
+    hooks: { onAssigned, onRevoked, onDeadLetter },
     concurrency: limit ?? Infinity,
     isKeyed,
     handle:

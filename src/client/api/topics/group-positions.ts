@@ -75,9 +75,8 @@ export class GroupPositions {
     const { kafka, member, wakeup } = context;
     const { clock } = kafka.ports;
     let readAt = clock.now();
-    // A call that hung before the rebalance began would only stop the whole group for another five minutes.
-    const isLate = (): boolean =>
-      clock.now() - readAt > REBALANCE_TIMEOUT_MS || context.running.wereAllOverdueAt(readAt);
+    // A call that has outlasted an earlier handover would only stop the whole group for another five minutes.
+    const isLate = (): boolean => clock.now() - readAt > REBALANCE_TIMEOUT_MS || context.running.areAllLeftOver();
     const isOver = (): boolean =>
       !context.isReading() && ([...this.#started].every(({ isIdle }) => isIdle) || (!context.isStopping() && isLate()));
     const isDue = (): boolean =>
@@ -93,8 +92,8 @@ export class GroupPositions {
     } finally {
       this.#hasEnded = true;
       if (this.#inTransaction.size > 0) member.fence();
-      // The next assignment then starts from the group's offset.
-      for (const runner of this.#sought) runner.committed = null;
+      context.running.onHandover();
+      for (const runner of this.#sought) runner.onSeekAbandoned();
     }
   }
 
@@ -124,10 +123,11 @@ export class GroupPositions {
       metadata: this.#metadataOf(topic),
     }));
     this.#committing = new Map(runners.map((runner) => [runner, this.#sought.delete(runner)]));
+    for (const runner of runners) runner.onCommitSent(runner.position);
     let isCommitted = false;
     try {
       isCommitted = await member.commit(offsets);
-      if (isCommitted) for (const [at, runner] of runners.entries()) runner.committed = offsets[at]?.offset ?? null;
+      if (isCommitted) for (const [at, runner] of runners.entries()) runner.onCommitted(offsets[at]?.offset ?? null);
     } catch (error) {
       if (!(error instanceof ClientError) || !error.retriable) throw error;
       onError(error);
@@ -157,7 +157,7 @@ export class GroupPositions {
     this.#inTransaction.delete(runner);
     if (failure === null) runner.advanceTo(offset);
     if (this.#hasEnded) return;
-    if (failure === null) runner.committed = offset;
+    if (failure === null) runner.onCommitted(offset);
     else if (!(failure.error instanceof CommitError && failure.error.outcome === 'aborted')) member.fence();
     if (this.#sought.has(runner) || !member.isMember) wakeup.notify();
   }

@@ -7,13 +7,16 @@
 import type { CommittedOffset } from '../../group-admin.ts';
 import { partitionName } from '../../leader-requests.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
-import { storedCounts } from '../../partition-counts.ts';
+import { countMetadata, storedCounts } from '../../partition-counts.ts';
 import type { ConsumerPlan } from './consumer-plan.ts';
-import type { Start } from './start-offsets.ts';
+import { formatStart, parseStart } from './start-bound.ts';
+import type { Start } from './start-bound.ts';
+import type { StartOffers } from './start-offers.ts';
 import type { AssignedPartition } from './topic-types.ts';
 
-/** What kafkajs's `resetOffsets` commits for the end of a partition. For its beginning, it commits -2. */
-const RESET_TO_END = -1;
+/** Kafka's clients read it as no commit. kafkajs's `resetOffsets` commits it for the end of a partition, and -2 for its beginning. */
+const NO_OFFSET = -1;
+const BOUND = ' flotilla.start=';
 
 export interface GroupStart extends AssignedPartition {
   readonly start: Start;
@@ -23,16 +26,29 @@ export interface GroupStart extends AssignedPartition {
   readonly isStored: boolean;
 }
 
+/** Null for a reset to the end. */
+export function startOfCommit({ offset, metadata }: CommittedOffset): Start | null {
+  if (offset !== NO_OFFSET) return Math.max(0, offset);
+  return parseStart(metadata?.split(BOUND)[1] ?? '');
+}
+
+/** A bound goes into the metadata, so that no other client takes it for an offset. */
+export function commitOfStart({ start, count }: GroupStart): { readonly offset: number; readonly metadata: string } {
+  if (typeof start === 'number') return { offset: start, metadata: countMetadata(count) };
+  return { offset: NO_OFFSET, metadata: countMetadata(count) + BOUND + formatStart(start) };
+}
+
 export function groupStarts(
   assigned: readonly AssignedPartition[],
   commits: readonly CommittedOffset[],
   { starts, ends }: Pick<ConsumerPlan, 'starts' | 'ends'>,
+  offers: StartOffers,
 ): readonly GroupStart[] {
   const stored = storedCounts(commits);
-  const offsets = new Map(commits.map((commit) => [partitionName(commit), commit.offset]));
+  const byName = new Map(commits.map((commit) => [partitionName(commit), commit]));
   const own = new Set(assigned.map(partitionName));
   const getsCommit = (place: TopicPartition): boolean =>
-    offsets.has(partitionName(place)) || own.has(partitionName(place));
+    byName.has(partitionName(place)) || own.has(partitionName(place));
   const counts = new Map<string, number>();
   return assigned.map((place) => {
     const { topic, topicId, partition } = place;
@@ -40,10 +56,13 @@ export function groupStarts(
     let count = counts.get(topic) ?? known;
     while (getsCommit({ topic, partition: count })) count += 1;
     counts.set(topic, count);
-    const offset = offsets.get(partitionName(place));
-    if (offset === undefined)
-      return { ...place, count, isStored: false, start: partition < known ? starts.of(topicId, partition) : 0 };
-    if (offset >= 0) return { ...place, count, isStored: count === stored.get(topic), start: offset };
-    return { ...place, count, isStored: false, start: offset === RESET_TO_END ? ends.of(topicId, partition) : 0 };
+    const commit = byName.get(partitionName(place));
+    if (commit === undefined) {
+      const start = partition < known ? offers.lower(place, starts.of(topicId, partition)) : 0;
+      return { ...place, count, isStored: false, start };
+    }
+    const start = startOfCommit(commit);
+    const isStored = start !== null && commit.offset >= NO_OFFSET && count === stored.get(topic);
+    return { ...place, count, isStored, start: start ?? ends.of(topicId, partition) };
   });
 }

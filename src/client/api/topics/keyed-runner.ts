@@ -101,7 +101,7 @@ export class KeyedRunner extends PartitionRunner {
 
   #advance(): void {
     for (let entry = this.#oldest; entry?.isFinished === true; entry = entry.next) {
-      this.handledTo = entry.record.offset + 1;
+      this.finishAt(entry.record.offset + 1);
       this.#oldest = entry.next;
       this.#count(-entry.bytes);
     }
@@ -116,7 +116,7 @@ export class KeyedRunner extends PartitionRunner {
   }
 
   async #runLane(key: string | number, lane: { entry: Entry }): Promise<void> {
-    while (await this.handle([lane.entry.record], lane)) {
+    while (await this.loop.handle([lane.entry.record], lane)) {
       lane.entry.isFinished = true;
       if (lane.entry.nextOfKey === null) break;
       lane.entry = lane.entry.nextOfKey;

@@ -37,8 +37,8 @@ export class OrderedRunner extends PartitionRunner {
     for (let next = this.#fetched[0]; next !== undefined; next = this.#fetched[0]) {
       for (let at = 0; at < next.records.length; at += this.#batchMax) {
         const records = next.records.slice(at, at + this.#batchMax);
-        if (!(await this.handle(records, this))) break;
-        this.handledTo = (records.at(-1)?.offset ?? 0) + 1;
+        if (!(await this.loop.handle(records, this))) break;
+        this.finishAt((records.at(-1)?.offset ?? 0) + 1);
       }
       this.#fetched.shift();
       this.context.buffer.add(-next.bytes);

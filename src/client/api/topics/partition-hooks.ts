@@ -1,13 +1,13 @@
-/** Calls a consumer's `onAssigned` and `onRevoked`. Each `onAssigned` that succeeds is followed by one `onRevoked`. */
+/** Calls a consumer's hooks. Each `onAssigned` that succeeds is followed by one `onRevoked`. */
 import { partitionName } from '../../leader-requests.ts';
 import { integer, invalid, text } from '../arguments.ts';
 import type { Failure } from './handler-call.ts';
-import { retryPauseMs } from './partition-runner.ts';
+import { retryPauseMs } from './handler-loop.ts';
 import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
 import { OVERDUE_MS } from './running-calls.ts';
-import type { AssignedPartition, ConsumeOptions, Position } from './topic-types.ts';
+import type { AssignedPartition, ConsumeOptions, Position, TopicMessage } from './topic-types.ts';
 
-export type Hooks = Pick<ConsumeOptions, 'onAssigned' | 'onRevoked'>;
+export type Hooks = Pick<ConsumeOptions, 'onAssigned' | 'onRevoked' | 'onDeadLetter'>;
 
 /** By partition name. */
 function offsetsOf(result: unknown): ReadonlyMap<string, number> {
@@ -71,16 +71,23 @@ export class PartitionHooks {
   }
 
   /** Resolves to false after reporting a failure. */
-  async #call(name: string, hook: () => Promise<void>): Promise<boolean> {
+  async deadLetter(message: TopicMessage, error: unknown): Promise<boolean> {
+    const { onDeadLetter } = this.#hooks;
+    if (onDeadLetter === undefined) return true;
+    return this.#call('onDeadLetter', async () => void (await onDeadLetter(message, error)), message);
+  }
+
+  /** Resolves to false after reporting a failure. */
+  async #call(name: string, hook: () => Promise<void>, ...about: [TopicMessage?]): Promise<boolean> {
     const { onError, setTimer } = this.#context;
     const overdue = `${name} has been running for ${OVERDUE_MS / 60_000} minutes, and the consumer waits for it`;
-    const timer = setTimer(OVERDUE_MS, () => onError(new Error(overdue)));
+    const timer = setTimer(OVERDUE_MS, () => onError(new Error(overdue), ...about));
     const failure = await hook().then(
       () => null,
       (error: unknown): Failure => ({ error }),
     );
     timer.cancel();
-    if (failure !== null) onError(failure.error);
+    if (failure !== null) onError(failure.error, ...about);
     return failure === null;
   }
 }

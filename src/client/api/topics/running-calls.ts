@@ -13,6 +13,8 @@ export const OVERDUE_MS = REBALANCE_TIMEOUT_MS;
 export class RunningCalls {
   #newest: HandlerCall | null = null;
   readonly #reviewed = new Map<HandlerCall, { readonly since: number; isReported: boolean }>();
+  /** Such a call is aborted, so a retry has a new one. */
+  readonly #leftOver = new WeakSet<HandlerCall>();
 
   add(call: HandlerCall): void {
     call.next = this.#newest;
@@ -48,10 +50,15 @@ export class RunningCalls {
     }
   }
 
-  /** Some calls run, and each was overdue already at `time`. */
-  wereAllOverdueAt(time: number): boolean {
-    const isOverdue = (call: HandlerCall): boolean => time - (this.#reviewed.get(call)?.since ?? time) >= OVERDUE_MS;
-    return this.#newest !== null && isOverdue(this.#newest) && this.#all().every(isOverdue);
+  /** An assignment has ended without waiting any longer for the calls that still run. */
+  onHandover(): void {
+    for (const call of this.#all()) this.#leftOver.add(call);
+  }
+
+  /** Some calls run, and each has outlasted a handover. */
+  areAllLeftOver(): boolean {
+    const isLeftOver = (call: HandlerCall): boolean => this.#leftOver.has(call);
+    return this.#newest !== null && isLeftOver(this.#newest) && this.#all().every(isLeftOver);
   }
 
   #all(): readonly HandlerCall[] {

@@ -11,10 +11,10 @@ import { ClientError } from '../../client-error.ts';
 import type { KnownTopic } from '../../cluster-metadata.ts';
 import { GroupAdmin } from '../../group-admin.ts';
 import { GroupMembership } from '../../group-membership.ts';
+import type { MembershipOptions } from '../../group-membership.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import { partitionName } from '../../leader-requests.ts';
 import type { PartitionOffset, TopicPartition } from '../../leader-requests.ts';
-import { countMetadata } from '../../partition-counts.ts';
 import type { Producer } from '../../producer.ts';
 import { BackgroundTask } from '../background-task.ts';
 import type { TaskHost } from '../background-task.ts';
@@ -27,14 +27,16 @@ import type { ConsumerPlan } from './consumer-plan.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { FetchBuffer } from './fetch-buffer.ts';
 import { GroupPositions } from './group-positions.ts';
-import { groupStarts } from './group-starts.ts';
+import { commitOfStart, groupStarts } from './group-starts.ts';
 import type { HandlerCall } from './handler-call.ts';
 import { HandlerSlots } from './handler-slots.ts';
 import { PartitionHooks } from './partition-hooks.ts';
 import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
 import { OVERDUE_MS, RunningCalls } from './running-calls.ts';
 import { seekOffsets, seekTarget } from './seek-offsets.ts';
-import type { Start } from './start-offsets.ts';
+import type { Start } from './start-bound.ts';
+import { StartOffers } from './start-offers.ts';
+import { StoredStart } from './stored-start.ts';
 import { MISSING_TOPIC_MS, selects } from './topic-selection.ts';
 import type { AssignedPartition, ConsumerRunner, PartitionSelector, SeekTarget } from './topic-types.ts';
 
@@ -62,6 +64,8 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   readonly #plan: ConsumerPlan;
   readonly #fetcher: KafkaClient;
   readonly #member: GroupMembership | null;
+  /** Null without a group. */
+  readonly #storedStart: StoredStart | null;
   readonly #context: RunnerContext;
   readonly #hooks: PartitionHooks;
   /** They outlive an assignment, because a handler may. */
@@ -74,7 +78,9 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   #reader: AssignmentReader | null = null;
   /** Seeks that were called before any partition had started. None starts until they have ended. */
   #earlySeeks = 0;
-  #hasStarted = false;
+  /** `calling`: `consume` has not resolved, so no hook or handler may run. `ready`: no partition has started yet. */
+  #phase: 'calling' | 'ready' | 'started' = 'calling';
+  #hasFailed = false;
   #isOutdated = false;
   /** Of the last join. */
   #memberId = '';
@@ -86,10 +92,24 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     this.#plan = plan;
     this.#fetcher = kafka.fork();
     const names = (): readonly string[] => this.#topics.map(({ name }) => name);
-    const options = { onError, onConfirmed: () => wakeup.notify(), skipsDenied: !selection.isOneTopic };
+    const options: MembershipOptions = {
+      onError,
+      onConfirmed: () => wakeup.notify(),
+      skipsDenied: !selection.isOneTopic,
+      userData: {
+        offer: () => this.#storedStart?.offers(this.#topics).encode() ?? null,
+        divide: (userData) => {
+          const offers = StartOffers.decode(userData);
+          return (assignment) => offers.select(assignment).encode();
+        },
+      },
+    };
     const member = group === null ? null : new GroupMembership(kafka, group, names, options);
     const running = new RunningCalls();
+    const memberId = (): string => member?.credentials.memberId ?? '';
     this.#member = member;
+    this.#storedStart =
+      group === null ? null : new StoredStart({ kafka, wakeup, group, starts: plan.starts, memberId });
     this.#context = {
       host,
       handle: this.#timed(plan),
@@ -105,12 +125,29 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
       isInterrupted: () => this.#interrupted(),
       isHeld: (place) => selection.isPaused(place) || member?.isInDoubt(pacer.checkedAt) === true,
       onDrained: () => this.#wake(),
+      onDeadLetter: (message, error) => this.#hooks.deadLetter(message, error),
     };
     this.#hooks = new PartitionHooks(plan.hooks, this.#context);
     kafka.onClose(pacer.betweenHandlers(() => member?.heartbeatIfDue()));
     kafka.onClose(() => {
       this.stopping = true;
       running.abort(new JobAbortedError('shutdown', 'the consumer was stopped before the handler finished'));
+      const debt = this.#storedStart?.debt ?? null;
+      if (debt !== null) onError(debt);
+    });
+  }
+
+  /** Resolves when `consume` may. If it rejects, the consumer stops. An error that ends the consumer is left to `done`. */
+  async whenStarted(): Promise<void> {
+    const [result] = await Promise.allSettled([this.#storedStart?.wait()]);
+    if (result.status === 'rejected' && !this.#hasFailed) {
+      void Promise.allSettled([this.done, this.stop()]);
+      throw result.reason as unknown;
+    }
+    // The caller gets to pause or seek first.
+    this.kafka.ports.clock.defer(() => {
+      this.#phase = 'ready';
+      this.#wake();
     });
   }
 
@@ -125,7 +162,7 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   }
 
   async seek(to: SeekTarget, partitions: PartitionSelector = {}): Promise<PartitionOffset[]> {
-    if (this.#hasStarted) return this.#seek(to, partitions);
+    if (this.#phase === 'started') return this.#seek(to, partitions);
     this.#earlySeeks += 1;
     try {
       return await this.#seek(to, partitions);
@@ -177,6 +214,9 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     void this.#reviewCalls();
     try {
       await this.repeat(() => this.#readOnce());
+    } catch (error) {
+      this.#hasFailed = !this.kafka.closed;
+      throw error;
     } finally {
       this.stopping = true;
       while ([...this.#runners.values()].some(({ isIdle }) => !isIdle)) await this.wakeup.wait();
@@ -303,13 +343,10 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     }
   }
 
-  /** If nobody has moved the group's offset, what this member handled but could not commit is not repeated. */
   #assign(place: AssignedPartition, start: Start, committed: number | null): PartitionRunner {
     const runner = this.#runners.get(partitionName(place)) ?? this.#plan.newRunner(this.#context, place);
     this.#runners.set(partitionName(place), runner);
-    if (runner.topicId !== place.topicId || committed !== runner.committed) runner.moveTo(start);
-    runner.topicId = place.topicId;
-    runner.committed = committed;
+    runner.assign(place.topicId, start, committed);
     return runner;
   }
 
@@ -343,17 +380,18 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   async #join(member: GroupMembership): Promise<Assignment | null> {
     const { kafka, wakeup, onError } = this;
     const ids = new Map(this.#topics.map(({ name, id }) => [name, id]));
+    while (this.#storedStart?.hasRead === false && !this.stopping) await wakeup.wait();
+    if (this.stopping && this.#phase === 'calling') return null;
     const joined = await this.#joinUnlessStopped(member);
     if (joined === null) return null;
     const assigned = joined.map((place) => ({ ...place, topicId: ids.get(place.topic) ?? '' }));
     this.#forgetLost(assigned, member.credentials.memberId);
     const commits = await new GroupAdmin(kafka).commits(member.credentials.group, assigned);
-    const starts = groupStarts(assigned, commits, this.#plan);
+    const starts = groupStarts(assigned, commits, this.#plan, StartOffers.decode([member.userData]));
     // Without this commit, the next owner of a partition would look up "latest" again and skip records.
-    const unstored = starts.flatMap(({ start, count, isStored, ...place }) =>
-      isStored || typeof start !== 'number' ? [] : { ...place, offset: start, metadata: countMetadata(count) },
-    );
+    const unstored = starts.filter(({ isStored }) => !isStored).map((each) => ({ ...each, ...commitOfStart(each) }));
     if (unstored.length > 0 && !(await member.commit(unstored))) return null;
+    this.#storedStart?.onJoined(this.#topics, commits, assigned);
     const runners = starts.map((each) =>
       this.#assign(each, each.start, typeof each.start === 'number' ? each.start : null),
     );
@@ -379,7 +417,7 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
       selection: this.#plan.selection,
       shared: this.#context,
       ownerOf: (runner) => {
-        this.#hasStarted = true;
+        this.#phase = 'started';
         const owner = positions?.ownerOf(runner) ?? NO_GROUP;
         return this.#plan.isKeyed ? PARALLEL_KEYS : owner;
       },
@@ -390,6 +428,8 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     this.#reader = reader;
     this.wakeup.notify();
     try {
+      while (this.#phase === 'calling' && !context.mustEnd()) await this.wakeup.wait(REVIEW_MS);
+      if (this.#phase === 'calling') return;
       await this.#hooks.assign(runners);
       await reader.run();
     } finally {

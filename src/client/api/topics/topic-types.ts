@@ -93,6 +93,8 @@ export interface ConsumeOptions {
   readonly maxAttempts?: number | undefined;
   /** Default: `TOPIC.GROUP.dlq`. */
   readonly deadLetterTopic?: string | undefined;
+  /** Runs once a message is stored in the dead-letter queue, with its last error. The partition waits until it has succeeded. */
+  readonly onDeadLetter?: ((message: TopicMessage, error: unknown) => unknown) | undefined;
   /** Gets all partitions of each new assignment, and may return where to start. No message is handled before it has succeeded. */
   readonly onAssigned?: ((partitions: AssignedPartition[]) => StartPositions | PromiseLike<StartPositions>) | undefined;
   /** Gets the same partitions once their last handlers have finished, or once they are lost. */

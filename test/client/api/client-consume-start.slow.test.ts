@@ -1,0 +1,143 @@
+/** Once `consume` has resolved, its start is fixed and stored: no record that is sent later is skipped. */
+import { describe, expect, it } from 'vitest';
+import { GroupAdmin, openClient } from '../../../src/client/index.ts';
+import { byText, startConsumerRig, upTo } from './consumer-rig.ts';
+
+const LATEST = { group: 'g', from: 'latest' };
+const never = () => new Promise(() => undefined);
+const ignore = () => undefined;
+
+async function start(options = {}) {
+  const rig = await startConsumerRig(options);
+  const { cluster, run } = rig;
+  const seen = [];
+  const timestamp = Math.floor(cluster.client().ports.clock.wallNow()) - 3_600_000;
+  const member = async (consumeOptions, limitMs?: number) => {
+    const kafka = cluster.client({ strictTimeouts: true });
+    const client = openClient(kafka, (error) => rig.errors.push(error));
+    const consumer = await run(
+      client.consume('t', (message) => seen.push(`${message.text()} ${message.partition}`), consumeOptions),
+      limitMs,
+    );
+    return { stop: () => run(consumer.stop()), crash: () => kafka.close() };
+  };
+  return {
+    ...rig,
+    member,
+    /** With an old timestamp. */
+    sendAll: (text, count) =>
+      run(Promise.all(upTo(count).map((partition) => rig.client.produce('t', text, { partition, timestamp })))),
+    async expectSeen(text, count) {
+      await cluster.pass(25_000);
+      expect(seen.toSorted(byText)).toEqual(upTo(count).map((partition) => `${text} ${partition}`));
+    },
+  };
+}
+
+describe('with a partition that has no leader', () => {
+  async function withoutLeader() {
+    const rig = await start({ nodes: 3 });
+    const { cluster, client, run } = rig;
+    await run(client.createTopic('t', { partitions: 3, replicationFactor: 1 }));
+    await rig.sendAll('old', 3);
+    const node = cluster.leader('t', 1);
+    cluster.kill(node);
+    await cluster.pass(10_000);
+    return { ...rig, revive: () => cluster.start(node) };
+  }
+
+  it.each(['stop', 'crash'])('a group keeps its start through a %s, and shows no offset for it', async (ending) => {
+    const { cluster, run, member, revive, sendAll, expectSeen } = await withoutLeader();
+    await (await member(LATEST, 5000))[ending]();
+    const commits = await run(new GroupAdmin(cluster.client()).commits('g', false));
+    expect(commits.map(({ offset }) => offset)).toEqual([1, -1, 1]);
+    await revive();
+    await sendAll('new', 3);
+    await member(LATEST);
+    await expectSeen('new', 3);
+  });
+
+  it.each(['latest', 'a date'])('a consumer from %s gets later records with old timestamps', async (from) => {
+    const { cluster, member, revive, sendAll, expectSeen } = await withoutLeader();
+    await member({ from: from === 'latest' ? from : new Date(cluster.client().ports.clock.wallNow()) }, 3000);
+    await revive();
+    await sendAll('new', 3);
+    await expectSeen('new', 3);
+  });
+});
+
+it.each(['isr', 'quorum'])('waits for the failover from a leader that hangs, with replication %s', async (mode) => {
+  const { cluster, client, run, member, sendAll, expectSeen } = await start({ nodes: 3 });
+  await run(client.createTopic('t', { partitions: 3, config: { replication: mode } }));
+  await sendAll('old', 3);
+  await cluster.pause(cluster.leader('t', 1));
+  (await member(LATEST)).crash();
+  await sendAll('new', 3);
+  await member(LATEST);
+  await expectSeen('new', 3);
+});
+
+it('stores the start of all partitions when members start together', async () => {
+  const settings = { 'group.initial.rebalance.delay.ms': 3000 };
+  const { cluster, run, create, member, sendAll, expectSeen } = await start({ settings });
+  await create('t', 4);
+  await sendAll('old', 4);
+  const clients = upTo(3).map(() => cluster.client());
+  const starting = clients.map((kafka) => openClient(kafka, ignore).consume('t', ignore, LATEST));
+  await run(Promise.any(starting).then(() => clients.map((kafka) => kafka.close())));
+  await sendAll('new', 4);
+  await member(LATEST);
+  await expectSeen('new', 4);
+});
+
+describe('beside a member that reads another topic', () => {
+  async function beside(handler) {
+    const rig = await start();
+    await rig.create('t', 4);
+    await rig.create('other');
+    await rig.sendAll('old', 4);
+    await rig.send('other', ['x']);
+    await rig.run(rig.connect().consume('other', handler, { group: 'g' }));
+    await rig.cluster.pass(1000);
+    return rig;
+  }
+
+  it('waits for the rebalance if that member is idle', async () => {
+    const { member, sendAll, expectSeen } = await beside(ignore);
+    (await member(LATEST, 2500)).crash();
+    await sendAll('new', 4);
+    await member(LATEST);
+    await expectSeen('new', 4);
+  });
+
+  it('does not wait for its handler, and passes its start to a member that came later', async () => {
+    let finish = ignore;
+    const { member, sendAll, expectSeen, errors } = await beside(() => new Promise((resolve) => (finish = resolve)));
+    await member(LATEST, 4000);
+    await sendAll('new', 4);
+    await member(LATEST, 4000);
+    finish();
+    await expectSeen('new', 4);
+    expect(errors).toEqual([]);
+  });
+
+  it('reports a stop that could not store the start', async () => {
+    const { member, errors } = await beside(never);
+    await (await member(LATEST, 4000)).stop();
+    expect(errors).toMatchObject([{ message: expect.stringContaining('join group g and store its start in t-0') }]);
+  });
+});
+
+it('rejects while the group has no coordinator, and leaves no consumer behind', async () => {
+  const { cluster, client, create, failure, member, sendAll } = await start({ nodes: 3 });
+  await create('t');
+  await sendAll('old', 1);
+  await (await member({ ...LATEST, group: 'other' })).stop();
+  for (const node of [2, 3]) cluster.kill(node);
+  const seen = [];
+  const error = await failure(client.consume('t', (message) => seen.push(message), { group: 'g' }));
+  expect(error).toMatchObject({ kind: 'timeout', retriable: true });
+  for (const node of [2, 3]) await cluster.start(node);
+  await cluster.pass(20_000);
+  expect(seen).toEqual([]);
+});
