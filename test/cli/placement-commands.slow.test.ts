@@ -15,6 +15,8 @@ import { runMoves } from '../../src/cli/placement/moves.ts';
 import { AdminClient, GroupAdmin, passwordLogin, ReassignmentAdmin } from '../../src/client/index.ts';
 import { NodeCrypto } from '../../src/platform/runtime/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
+import { clusterHistory } from '../../src/protocols/http/inspection/inspection.ts';
+import { Disaster } from '../node/rescue/rescue-rig.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { heldBy, layoutOf, leaveOut, on, settle, statusOf } from '../cluster/controller/autopilot/autopilot-rig.ts';
 import { tell } from '../rigs/story.ts';
@@ -27,7 +29,8 @@ function commandRunner(cluster, options = {}, name = 'cli') {
     kafka,
     admin: new AdminClient(kafka),
     status: async () => view().status(),
-    api: async () => finish(view().topics()),
+    api: async (_method, path) =>
+      path === '/v1/history/cluster' ? clusterHistory(cluster.image()) : finish(view().topics()),
     leaderTimeoutMs: 1000,
     topicNames: async () => [...(await kafka.refresh(null)).topics.keys()],
     requireTopic: (name) => kafka.topic(name),
@@ -311,4 +314,23 @@ it('reports no success from a list of topics that ACLs have filtered', async () 
   await cluster.run(5000);
   for (const command of [drainNode, decommissionNode])
     expect(await run(command, 4, {})).toContain('cannot drain node 4: ACLs hide 1 replica');
+});
+
+it('decommissions the nodes that a rescue has lost, also from a quorum topic', async () => {
+  const disaster = await Disaster.ofThree();
+  const { cluster } = disaster;
+  for (const name of ['orders', 'ledger']) await cluster.wait(disaster.admin().deleteTopic(name));
+  const topic = { name: 'votes', partitions: 1, replicationFactor: null, configs: { replication: 'quorum' } };
+  await cluster.wait(disaster.admin().createTopic(topic));
+  await disaster.send('votes', 'early');
+  await disaster.stop();
+  disaster.lose(2, 3);
+  await disaster.rescue([1]);
+  await disaster.start(1);
+  await cluster.run(3000);
+  const run = commandRunner(cluster);
+  for (const node of [2, 3]) expect(await run(decommissionNode, node, {})).toMatchObject({ unregistered: true });
+  await disaster.expectHealthy();
+  await disaster.send('votes', 'late');
+  expect(await disaster.values('votes')).toEqual(['early', 'late']);
 });

@@ -1,6 +1,6 @@
 /** Finds the replicas that a decommission may drop: no machine can take them, and nobody chose their topic's replication factor. */
 import type { Obstacle } from '../../cluster/controller/placement/index.ts';
-import type { TopicView } from '../../protocols/http/index.ts';
+import type { ClusterHistoryView, TopicView } from '../../protocols/http/index.ts';
 import { attempt } from '../attempt.ts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../exit-code.ts';
@@ -24,7 +24,9 @@ export async function findShrinks(
   obstacles: readonly Obstacle[],
 ): Promise<Shrinks> {
   const homeless = obstacles.filter(({ reason }) => reason === 'no-machine');
-  const defaults = homeless.length === 0 ? new Set() : await defaultTopics(context);
+  const defaults = homeless.length === 0 ? new Map<string, TopicView>() : await defaultTopics(context);
+  const hasQuorum = homeless.some(({ topic }) => defaults.get(topic)?.replication === 'quorum');
+  const lost = hasQuorum ? await lostInRescue(context, layout) : [];
   const shrinks: (Blocked & Target)[] = [];
   const blocked = [
     ...blockedBy(
@@ -40,17 +42,36 @@ export async function findShrinks(
     )?.node;
     const next = `add a ${unitOf(layout)}, or run \`flotilla node decommission\`, which drops the replica until one joins`;
     if (!defaults.has(each.topic) || target.length === 0) blocked.push(each);
-    else if (down === undefined) shrinks.push({ ...each, next, target });
+    else if (down === undefined)
+      shrinks.push({
+        ...each,
+        next,
+        target: defaults.get(each.topic)?.replication === 'quorum' ? withMajority(target, lost) : target,
+      });
     else blocked.push({ ...each, next: `start node ${down}, or run \`flotilla node decommission ${down}\`` });
   }
   return { shrinks, blocked };
 }
 
+/** A forced quorum runs without the lost nodes. They leave it together if the rest would be no majority beside them. */
+function withMajority(target: readonly number[], lost: readonly number[]): readonly number[] {
+  const left = target.filter((node) => !lost.includes(node));
+  return left.length === 0 || 2 * left.length > target.length ? target : left;
+}
+
+/** The nodes that an unfinished rescue has declared lost, and that are down. */
+async function lostInRescue({ access }: CliContext, { nodes }: Layout): Promise<readonly number[]> {
+  const down = nodes.filter(({ availability }) => availability === 'down').map(({ node }) => node);
+  if (down.length === 0) return [];
+  const { rescue } = (await access.api('GET', '/v1/history/cluster')) as ClusterHistoryView;
+  return rescue === undefined || rescue.isFinished ? [] : rescue.lostNodes.filter((node) => down.includes(node));
+}
+
 /** A drain needs no admin port, so it goes on without the answer. */
-async function defaultTopics(context: CliContext): Promise<ReadonlySet<string>> {
+async function defaultTopics(context: CliContext): Promise<ReadonlyMap<string, TopicView>> {
   const topics = await attempt(context, context.access.api('GET', '/v1/topics') as Promise<readonly TopicView[]>);
   if (!(topics instanceof CliError))
-    return new Set(topics.filter(({ defaultReplicas }) => defaultReplicas === true).map(({ topic }) => topic));
+    return new Map(topics.filter(({ defaultReplicas }) => defaultReplicas === true).map((each) => [each.topic, each]));
   context.note(`cannot tell which topics have a default replication factor: ${topics.message}`);
-  return new Set();
+  return new Map();
 }

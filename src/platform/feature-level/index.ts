@@ -65,7 +65,10 @@ export const FeatureLevel = {
    * - Two tagged fields of an offset commit that Kafka lacks: its loss term (10000) and the expiry that its client chose (10001).
    */
   V8: 8,
-  /** Not released yet. */
+  /**
+   * Not released yet.
+   * - The mark `forced` in a voters entry.
+   */
   V9: 9,
 } as const;
 

@@ -148,9 +148,9 @@ it('makes one plan from reports, and refuses it for a directory that has changed
   disaster.cluster.kill(3);
   const outdated = (await plan()).plan;
   expect((await disaster.rescue([3], { plan: outdated })).message).toBe('node 3 is not a survivor of this plan');
-  disaster.lose(3);
-  await disaster.cluster.wait(disaster.cluster.start(1));
+  await disaster.start(1, 3);
   await disaster.stop();
+  disaster.lose(3);
   expect((await disaster.rescue([1], { plan: outdated })).message).toBe(
     '/data has changed since its report was written',
   );

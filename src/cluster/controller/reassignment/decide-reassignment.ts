@@ -26,6 +26,7 @@ import {
   REASSIGNMENT_RATE,
   removingReplicas,
   replicationFactorOf,
+  runningRescue,
   setTopicConfig,
 } from '../../metadata/index.ts';
 import type {
@@ -166,7 +167,9 @@ function isOutgrown(image: MetadataImage, topic: Topic, partition: Partition, { 
   const intended = intendedReplicas(partition);
   if (replicas === null || replicas.length >= intended.length) return false;
   const kept = intended.filter((node) => replicas.includes(node)).map((node) => machineOf(image, node));
-  const isSpare = (node: NodeId): boolean => !isCordoned(image, node) && !kept.includes(machineOf(image, node));
+  const lost = runningRescue(image)?.vacant ?? [];
+  const isSpare = (node: NodeId): boolean =>
+    !lost.includes(node) && !isCordoned(image, node) && !kept.includes(machineOf(image, node));
   return !hasDefaultReplicas(topic) || [...image.brokers.keys()].some(isSpare);
 }
 

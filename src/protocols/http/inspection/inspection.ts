@@ -150,7 +150,7 @@ export class Inspection {
   }
 }
 
-function clusterHistory(image: MetadataImage): ClusterHistoryView {
+export function clusterHistory(image: MetadataImage): ClusterHistoryView {
   const { events, rescue } = image;
   if (rescue === undefined) return { events };
   const losses = rescue.partitions.filter(mayLoseRecords);
