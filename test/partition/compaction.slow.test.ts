@@ -118,7 +118,7 @@ describe('a compacted topic', () => {
 
   it('serves the commits of a producer after its abort marker is removed', async () => {
     const settings = ['transaction.state.log.num.partitions=1'];
-    await tell({ nodes: 1, segmentBytes: 1000 }, async (stage) => {
+    await tell({ nodes: 1, segmentBytes: 1000, settings }, async (stage) => {
       const { cluster } = stage;
       await begin(stage, () => stage.topic('t', { configs: { ...LIFE, 'delete.retention.ms': '1000' } }));
       const transactional = new TransactionalProducer(cluster.client('transactions'), { transactionalId: 'x' });
@@ -194,7 +194,7 @@ describe('a compacted topic', () => {
     ['quorum', 'stopped'],
     ['quorum', 'cut off and demoted'],
   ])('keeps a tombstone until a replica that was away has it: %s, %s', async (replication, how) => {
-    await tell({ nodes: 4, voters: 3, segmentBytes: 1000, settings }, async (stage) => {
+    await tell({ nodes: 4, voters: 3, segmentBytes: 1000 }, async (stage) => {
       const { cluster } = stage;
       const configs = { ...LIFE, replication, 'delete.retention.ms': '1000' };
       // A follower that is cut off from the controller would be fenced.

@@ -52,7 +52,7 @@ describe('a stale replica', () => {
   });
 
   it('still waits after further restarts', () => {
-    const { world, restart, leaderAfterWait } = withStale();
+    const { restart, leaderAfterWait } = withStale();
     for (const node of [1, 2]) restart(node, FAILED);
     for (const node of [1, 2]) restart(node, FAILED);
     expect(leaderAfterWait()).toBe(null);
