@@ -3,7 +3,6 @@
  */
 import { nodeId, present } from '../../../../raft/index.ts';
 import type { NodeId, Random } from '../../../../raft/index.ts';
-import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Broker, MetadataImage, Partition, Replication, MetadataRecord } from '../../metadata/index.ts';
 import { term } from '../../../../raft/index.ts';
 import { preferring, rankSuccessors } from '../../serving/index.ts';
@@ -146,8 +145,7 @@ export function partitionCreated(
   const isr = replicas.filter((node) => isLive(image.brokers.get(node)));
   if (replication === 'quorum') {
     const leadership = { leader: null, leaderIncarnation: null, leaderTerm: term(0), unclean: false };
-    const stored = image.featureLevel < FeatureLevel.V5 ? replicas : isr;
-    return { kind: 'partition-created', topicId, partition, replicas, isr: stored, leadership, replication };
+    return { kind: 'partition-created', topicId, partition, replicas, isr, leadership, replication };
   }
   const leader = present(rankSuccessors(preferring({ image }, leaderRacks), isr)[0], 'a serving replica');
   const leaderIncarnation = present(image.brokers.get(leader), `broker ${leader}`).incarnation;
