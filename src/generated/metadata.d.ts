@@ -167,6 +167,9 @@ export namespace flotilla {
             /** LossyReplica isShortened. */
             isShortened: boolean;
 
+            /** LossyReplica eligibleDirectory. */
+            eligibleDirectory?: (flotilla.metadata.EligibleDirectory.$Properties|null);
+
             /**
              * Encodes the specified LossyReplica message. Does not implicitly {@link flotilla.metadata.LossyReplica.verify|verify} messages.
              * @param message LossyReplica message or plain object to encode
@@ -212,12 +215,78 @@ export namespace flotilla {
                 /** LossyReplica isShortened */
                 isShortened?: (boolean|null);
 
+                /** LossyReplica eligibleDirectory */
+                eligibleDirectory?: (flotilla.metadata.EligibleDirectory.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a LossyReplica. */
             type $Shape = flotilla.metadata.LossyReplica.$Properties;
+        }
+
+        /**
+         * Properties of an EligibleDirectory.
+         * @deprecated Use flotilla.metadata.EligibleDirectory.$Properties instead.
+         */
+        interface IEligibleDirectory extends flotilla.metadata.EligibleDirectory.$Properties {
+        }
+
+        /** Represents an EligibleDirectory. */
+        class EligibleDirectory {
+
+            /**
+             * Constructs a new EligibleDirectory.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.EligibleDirectory.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** EligibleDirectory directory. */
+            directory: string;
+
+            /** EligibleDirectory incarnation. */
+            incarnation: string;
+
+            /**
+             * Encodes the specified EligibleDirectory message. Does not implicitly {@link flotilla.metadata.EligibleDirectory.verify|verify} messages.
+             * @param message EligibleDirectory message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.EligibleDirectory.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an EligibleDirectory message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.EligibleDirectory & flotilla.metadata.EligibleDirectory.$Shape} EligibleDirectory
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.EligibleDirectory & flotilla.metadata.EligibleDirectory.$Shape;
+        }
+
+        namespace EligibleDirectory {
+
+            /** Properties of an EligibleDirectory. */
+            interface $Properties {
+
+                /** EligibleDirectory directory */
+                directory?: (string|null);
+
+                /** EligibleDirectory incarnation */
+                incarnation?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an EligibleDirectory. */
+            type $Shape = flotilla.metadata.EligibleDirectory.$Properties;
         }
 
         /**

@@ -205,6 +205,7 @@ export const flotilla = $root.flotilla = (() => {
             LossyReplica.prototype.wasEligible = false;
             LossyReplica.prototype.matchedTerm = 0;
             LossyReplica.prototype.isShortened = false;
+            LossyReplica.prototype.eligibleDirectory = null;
             LossyReplica.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -226,6 +227,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.matchedTerm);
                 if (message.isShortened != null && $Object.hasOwnProperty.call(message, "isShortened") && message.isShortened !== false)
                     writer.uint32(/* id 7, wireType 0 =*/56).bool(message.isShortened);
+                if (message.eligibleDirectory != null && $Object.hasOwnProperty.call(message, "eligibleDirectory"))
+                    $root.flotilla.metadata.EligibleDirectory.encode(message.eligibleDirectory, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -321,6 +324,12 @@ export const flotilla = $root.flotilla = (() => {
                                 delete message.isShortened;
                             continue;
                         }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.eligibleDirectory = $root.flotilla.metadata.EligibleDirectory.decode(reader, reader.size(), $undefined, _depth + 1, message.eligibleDirectory);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -339,6 +348,96 @@ export const flotilla = $root.flotilla = (() => {
             };
 
             return LossyReplica;
+        })();
+
+        metadata.EligibleDirectory = (function() {
+            const EligibleDirectory = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            EligibleDirectory.prototype.directory = "";
+            EligibleDirectory.prototype.incarnation = "";
+            EligibleDirectory.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.directory != null && $Object.hasOwnProperty.call(message, "directory") && message.directory !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.directory);
+                if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation") && message.incarnation !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.incarnation);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            EligibleDirectory.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.EligibleDirectory();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.directory = value;
+                            else
+                                delete message.directory;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.incarnation = value;
+                            else
+                                delete message.incarnation;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return EligibleDirectory;
         })();
 
         metadata.LossyReplicas = (function() {

@@ -78,6 +78,8 @@ export interface LossyReplica extends MatchedTerm {
   readonly failed: boolean;
   /** It was in the ISR or the ELR until it restarted or failed, and nothing has committed since. */
   readonly wasEligible?: true;
+  /** The node runs on another data directory than this one, which was in the ISR or the ELR. Nothing has committed since. Level 9. */
+  readonly eligibleDirectory?: Pick<Broker, 'directory' | 'incarnation'>;
 }
 
 /** While it lasts, `Partition.replicas` holds the old and the new replicas. */

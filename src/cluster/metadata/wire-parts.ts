@@ -71,6 +71,12 @@ export function readLossy(messages: readonly LossyMessage[] | null | undefined):
     end: offset(each.end ?? 0),
     failed: each.failed ?? false,
     ...(each.wasEligible === true && { wasEligible: true }),
+    ...(each.eligibleDirectory && {
+      eligibleDirectory: {
+        directory: directoryId(each.eligibleDirectory.directory ?? ''),
+        incarnation: incarnation(each.eligibleDirectory.incarnation ?? ''),
+      },
+    }),
     ...matchedTermOf(each),
   }));
 }

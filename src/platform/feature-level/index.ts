@@ -68,6 +68,7 @@ export const FeatureLevel = {
   /**
    * Not released yet.
    * - The mark `forced` in a voters entry.
+   * - Metadata: `eligible_directory` in a partition's lossy replicas.
    */
   V9: 9,
 } as const;

@@ -3,7 +3,9 @@
  *
  * A replica that loses power or its log leaves the ISR and the ELR. `wasEligible` remembers that it held every committed record
  * until then, like the last known ELR of KIP-966. It holds while the ISR is below its minimum, because nothing commits meanwhile.
+ * `eligibleDirectory` holds as long, and lets a node that has started without its volume be eligible again when that is back.
  */
+import type { NodeId } from '../../../../raft/index.ts';
 import type { LossyReplica, Partition } from '../../metadata/index.ts';
 import { covers, isAhead, mostComplete } from './log-comparison.ts';
 
@@ -15,9 +17,14 @@ export function withEligibility({ isr, elr, lossy }: Partition, report: LossyRep
   return wasEligible ? { ...report, wasEligible } : report;
 }
 
+/** The absent data directory of `node` that has every committed record. */
+export function eligibleDirectoryOf({ lossy }: Partition, node: NodeId): LossyReplica['eligibleDirectory'] {
+  return lossy.find((each) => each.node === node)?.eligibleDirectory;
+}
+
 /** The reports once records can commit without these replicas. */
 export function withoutEligibility(reports: readonly LossyReplica[]): readonly LossyReplica[] {
-  return reports.map(({ wasEligible: _wasEligible, ...report }) => report);
+  return reports.map(({ wasEligible: _wasEligible, eligibleDirectory: _directory, ...report }) => report);
 }
 
 /** The most complete of the `present` logs that cover an eligible one, or else of all. An exactly ranked eligible log comes first. */

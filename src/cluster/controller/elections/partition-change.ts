@@ -36,7 +36,7 @@ import type { SuccessorFacts } from '../../serving/index.ts';
 import type { DecisionContext } from '../commands/decision.ts';
 import { electLeader } from './election.ts';
 import type { ElectionRules, Elected } from './election.ts';
-import { withEligibility, withoutEligibility } from './last-eligible.ts';
+import { eligibleDirectoryOf, withEligibility, withoutEligibility } from './last-eligible.ts';
 
 /** Most leaderships that move in one pass of the balancer: each is a short pause for its producers. */
 export const BALANCE_MOVES_MAX = 1000;
@@ -52,6 +52,8 @@ export interface PartitionTarget {
   readonly lossy?: readonly LossyReplica[];
   /** The logs in `lossy` are in another data directory than the one that the metadata knew. */
   readonly isReplaced?: boolean;
+  /** With `isReplaced`: the former directory, if that was in the ISR or the ELR. */
+  readonly eligibleDirectory?: LossyReplica['eligibleDirectory'];
   readonly rules?: Partial<ElectionRules>;
   /** Write a record even if nothing changes, so that the version moves. */
   readonly always?: boolean;
@@ -178,11 +180,16 @@ function leadershipAfter(
 }
 
 function lossyAfter(partition: Partition, target: PartitionTarget): readonly LossyReplica[] {
-  const { lossy = [], isReplaced = false } = target;
-  const fresh = isReplaced ? lossy : lossy.map((report) => withEligibility(partition, report));
-  const kept = partition.lossy.filter(
-    ({ node }) => node !== target.regained && !fresh.some((other) => other.node === node),
-  );
+  const { lossy = [], isReplaced = false, regained } = target;
+  const fresh = lossy.map((report): LossyReplica => {
+    if (report.node === regained) return { ...report, wasEligible: true };
+    const eligibleDirectory = target.eligibleDirectory ?? eligibleDirectoryOf(partition, report.node);
+    return {
+      ...(isReplaced ? report : withEligibility(partition, report)),
+      ...(eligibleDirectory && { eligibleDirectory }),
+    };
+  });
+  const kept = partition.lossy.filter(({ node }) => node !== regained && !fresh.some((other) => other.node === node));
   return [...kept, ...fresh];
 }
 
@@ -202,6 +209,7 @@ function sameLossy(a: readonly LossyReplica[], b: readonly LossyReplica[]): bool
     one.failed === other.failed &&
     one.matchedTerm === other.matchedTerm &&
     one.isShortened === other.isShortened &&
-    one.wasEligible === other.wasEligible;
+    one.wasEligible === other.wasEligible &&
+    one.eligibleDirectory?.incarnation === other.eligibleDirectory?.incarnation;
   return a.length === b.length && a.every((each, index) => same(each, b[index]));
 }

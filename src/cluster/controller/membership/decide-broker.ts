@@ -24,12 +24,13 @@ import {
   uncheckedFlag,
 } from '../../metadata/index.ts';
 import type { Broker, Demotion, MetadataImage, MetadataRecord, Partition } from '../../metadata/index.ts';
-import { levelMismatch } from '../../../platform/feature-level/index.ts';
+import { FeatureLevel, levelMismatch } from '../../../platform/feature-level/index.ts';
 import { withoutMaintenance } from '../autopilot/decide-autopilot.ts';
 import type { BrokerLife, LogReport } from '../commands/broker-reports.ts';
 import { isNeeded } from './decide-demotion.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
 import type { AdminEntry, InternalEntry, ProtobufEntry } from '../commands/entry.ts';
+import { eligibleDirectoryOf } from '../elections/last-eligible.ts';
 import { hasRestarted, isBlocked } from '../elections/log-comparison.ts';
 import { refuseMachine } from './machine-rules.ts';
 import { lateSettings, refuseInsecure, registeredSettings } from './settings-rules.ts';
@@ -63,16 +64,35 @@ export function decideRegisterBroker(
     refuseReplaced(image, command) ??
     refuseRegistration(before, command, context);
   if (refused !== null) return { records: [], answer: { kind: 'refused', refusal: refused } };
-  // A node that was forgotten, too, may come back with another disk: nothing proves that what it was eligible for is there.
-  const own = before !== undefined && isOwnDirectory(before, command);
   const ends = new Map(found.map((each) => [`${each.topicId}:${each.partition}`, each]));
-  const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> => {
-    const log = ends.get(`${partition.topicId}:${partition.index}`);
-    return eligibilityOf(partition, command.node, log, own);
-  };
+  const leavesBehind = (partition: Partition): Omit<PartitionTarget, 'isr'> =>
+    eligibilityAtStart(image, partition, command, ends.get(`${partition.topicId}:${partition.index}`));
   const registered: MetadataRecord = { kind: 'broker-registered', ...life, ...registeredSettings(image, command) };
   const changes = changesWithout(image, [registered], [command.node], context, leavesBehind);
   return { records: [registered, ...changes], answer: done(null) };
+}
+
+/** Eligibility belongs to a data directory, not to the node's id. */
+function eligibilityAtStart(
+  image: MetadataImage,
+  partition: Partition,
+  command: RegisterBroker,
+  log: LogReport | undefined,
+): Omit<PartitionTarget, 'isr'> {
+  const { node } = command;
+  const absent = eligibleDirectoryOf(partition, node);
+  if (absent !== undefined && isOwnDirectory(absent, command)) {
+    // What the other directory has reported meanwhile says nothing of this one.
+    const lossy = partition.lossy.filter((each) => each.node !== node);
+    return { ...eligibilityOf({ ...partition, lossy }, node, log, true), regained: node };
+  }
+  // A node that was forgotten, too, may come back with another disk: nothing proves that what it was eligible for is there.
+  const before = image.brokers.get(node);
+  const own = before !== undefined && isOwnDirectory(before, command);
+  const target = eligibilityOf(partition, node, log, own);
+  if (own || before === undefined || image.featureLevel < FeatureLevel.V9) return target;
+  const eligibleDirectory = { directory: before.directory, incarnation: before.incarnation };
+  return eligibleReplicas(partition).includes(node) ? { ...target, eligibleDirectory } : target;
 }
 
 /** What a node's report of its log means for elections. `own`: its data directory is the one that the metadata knows. */
@@ -94,7 +114,8 @@ export function eligibilityOf(
   if (own && !hadFailed && (log === undefined || !log.lossy)) return isAlone ? {} : { lossy };
   // A log that had failed and is whole again holds everything that it ever took on. Of several replicas nobody knows what the
   // others committed without it; the only one has missed nothing.
-  if (own && log !== undefined && !log.lossy && isOnly) return { regained: node };
+  const isStandIn = eligibleDirectoryOf(partition, node) !== undefined;
+  if (own && log !== undefined && !log.lossy && isOnly && !isStandIn) return { regained: node };
   return { lost: [node], lossy, isReplaced: !own };
 }
 
@@ -108,8 +129,8 @@ function refuseReplaced(image: MetadataImage, command: RegisterBroker): Refusal 
   return refusal('node-in-use', `directory ${command.directory} of node ${command.node} was replaced after a recovery`);
 }
 
-/** The directory is the one in which the node's last life was registered, not a wiped, foreign or restored one. */
-function isOwnDirectory(before: Broker, command: RegisterBroker): boolean {
+/** The directory is the one in which that life of the node was registered, not a wiped, foreign or restored one. */
+function isOwnDirectory(before: Pick<Broker, 'directory' | 'incarnation'>, command: RegisterBroker): boolean {
   return before.directory === command.directory && command.knownIncarnations.includes(before.incarnation);
 }
 
