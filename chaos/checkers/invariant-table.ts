@@ -170,6 +170,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   L18: 'a quiet partition keeps and regains its ISR while other traffic fills the links',
   L19: 'a write to a quiet partition stays quick while other traffic fills the links',
   L20: 'a pause of a busy node costs no client much more than the pause',
+  L21: 'the only replica serves again without an operator after ENOSPC, a stray file, or a start without its volume',
   Y1: 'what should expire does, within its delay, and nothing expires early',
   Y2: 'steady use takes steady space',
   Y3: 'a client that was idle for weeks works at once and has lost nothing',

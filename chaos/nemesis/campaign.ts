@@ -20,6 +20,7 @@ import { SimulationError } from '../sim/index.ts';
 import { serveHttp } from '../wire/index.ts';
 import { acceptLosses, Stage, startUpgrader, startWorkload } from '../workload/index.ts';
 import { endAdapters } from './adapter-endings.ts';
+import { diskMishaps } from './disk-mishaps.ts';
 import { endBeyond, watchDeclared } from './beyond.ts';
 import { Budget } from './budget.ts';
 import { busyNode } from './busy-node.ts';
@@ -251,6 +252,7 @@ async function runEpilogues(stage: Stage, shape: CampaignShape, budget: Budget, 
     if (shape.quietOutage === true) await quietOutage(stage, random.fork('quiet outage'), budget.isFlushed());
   }
   if (shape.busyNode === true) await busyNode(stage, shape, random.fork('busy node'));
+  if (shape.mishaps?.length) await diskMishaps(stage, shape, random.fork('mishaps'));
 }
 
 function mayLoseMetadata({ profile, nodes, voters, faults }: CampaignShape): boolean {

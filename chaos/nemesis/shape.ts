@@ -16,6 +16,8 @@ import { drawQueues, drawWorkload, segmentFor } from '../workload/index.ts';
 import type { QueueShape, WorkloadShape } from '../workload/index.ts';
 import { drawLeftOut } from './left-out.ts';
 import type { LeftOut } from './left-out.ts';
+import { drawMishaps } from './disk-mishaps.ts';
+import type { Mishap } from './disk-mishaps.ts';
 import { PROFILES } from './profiles.ts';
 import type { ProfileName } from './profiles.ts';
 import type { FaultName } from './faults.ts';
@@ -69,6 +71,8 @@ export interface CampaignShape {
   readonly unequalLinks?: boolean;
   /** After the final checks: a saturated node whose work takes time, pauses, and clients that send and leave. */
   readonly busyNode?: boolean;
+  /** After the final checks: these happen, in this order, to the disk of a partition's only replica. */
+  readonly mishaps?: readonly Mishap[];
 }
 
 /** What is not to be drawn. */
@@ -309,11 +313,12 @@ function drawEpilogues(
   random: Random,
   { profile = 'default', faults, shape = {} }: ShapeOptions,
   isPossible: boolean,
-): Record<'quietOutage' | 'unequalLinks' | 'busyNode', boolean> {
+): Required<Pick<CampaignShape, 'quietOutage' | 'unequalLinks' | 'busyNode' | 'mishaps'>> {
   const isFixed = [faults, shape.faults, shape.storms, shape.workers].some((part) => part !== undefined);
   const kind = profile === 'default' && isPossible && !isFixed ? random.below(4) : null;
   const busyNode = profile === 'default' && !isFixed && random.fork('busy node').below(8) === 0;
-  return { quietOutage: kind === 0 || kind === 1, unequalLinks: kind === 2, busyNode };
+  const mishaps = profile === 'disk' && !isFixed ? drawMishaps(random.fork('mishaps')) : [];
+  return { quietOutage: kind === 0 || kind === 1, unequalLinks: kind === 2, busyNode, mishaps };
 }
 
 /** One Kafka producer and one consumer keep these seeds cheap. A queue reclaims only closed segments, so most are small. */

@@ -16,6 +16,7 @@ export function smallerShapes({
   quietOutage,
   unequalLinks,
   busyNode,
+  mishaps = [],
 }: CampaignShape): readonly ((shape: CampaignShape) => Partial<CampaignShape>)[] {
   const withoutWork = lessWork(workload).map((less) => (shape: CampaignShape) => ({
     workload: { ...shape.workload, ...less },
@@ -46,6 +47,7 @@ export function smallerShapes({
     ...(quietOutage === true ? [() => ({ quietOutage: false })] : []),
     ...(unequalLinks === true ? [() => ({ unequalLinks: false })] : []),
     ...(busyNode === true ? [() => ({ busyNode: false })] : []),
+    ...(mishaps.length > 0 ? [() => ({ mishaps: [] })] : []),
     ...withLessAdapterWork,
     ...withoutWork,
     ...withLessQueueWork,

@@ -47,11 +47,16 @@ export function removeTreeAtRest(disk: SimDisk, path: string): boolean {
 
 /** `to` becomes a copy of `from`; its directory must exist. */
 export function copyAtRest(disk: SimDisk, from: string, to: string): void {
+  createAtRest(disk, to, disk.cachedBytes(from) ?? new Uint8Array(0));
+}
+
+/** A file that no process wrote; its directory must exist. */
+export function createAtRest(disk: SimDisk, path: string, bytes: Uint8Array): void {
   disk.damages += 1;
-  const copy = disk.newFile();
-  copy.damage((image) => image.write(0, disk.cachedBytes(from) ?? new Uint8Array(0)));
-  const { directory, name } = disk.parent(to);
-  directory.damage(name, copy);
+  const file = disk.newFile();
+  file.damage((image) => image.write(0, bytes));
+  const { directory, name } = disk.parent(path);
+  directory.damage(name, file);
   disk.recount();
 }
 

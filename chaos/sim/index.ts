@@ -14,6 +14,7 @@ export { SimDisk } from './sim-disk.ts';
 export type { DiskWatch } from './sim-disk.ts';
 export {
   copyAtRest,
+  createAtRest,
   overwriteAtRest,
   removeAtRest,
   removeTreeAtRest,
