@@ -34,22 +34,36 @@ export class DiskError extends Error {
   }
 }
 
-/** The fault of a failed sync: never `full`, which could be waited out; the file is not trusted again (invariant D8). */
+/** A lack of space that cannot be waited out in place. The log goes offline, and is reopened when there is space. */
+export class SyncRefused extends DiskError {
+  /** It was the sync of a file, so the kernel may have dropped the pages that it could not write. */
+  readonly mayHaveDropped: boolean;
+  constructor(cause: DiskError, mayHaveDropped: boolean) {
+    super('io', cause.path, cause.message, { cause });
+    this.mayHaveDropped = mayHaveDropped;
+  }
+}
+
+export function lacksSpace(error: unknown): error is DiskError {
+  return error instanceof SyncRefused || (error instanceof DiskError && error.kind === 'full');
+}
+
+/** The fault of a failed sync: never `full`, which would be repeated; the file is not trusted again (invariant D8). */
 export function syncFault(error: unknown): unknown {
-  const isFull = error instanceof DiskError && error.kind === 'full';
-  return isFull ? new DiskError('io', error.path, error.message, { cause: error }) : error;
+  return error instanceof DiskError && error.kind === 'full' ? new SyncRefused(error, false) : error;
 }
 
 /** For the rejection of a `datasync` itself. Even with EROFS the kernel may have dropped pages, so it never counts as `denied`. */
 export function datasyncFailed(error: unknown): never {
-  throw error instanceof DiskError && error.kind !== 'io'
-    ? new DiskError('io', error.path, error.message, { cause: error })
-    : error;
+  if (!(error instanceof DiskError) || error.kind === 'io') throw error;
+  throw error.kind === 'full'
+    ? new SyncRefused(error, true)
+    : new DiskError('io', error.path, error.message, { cause: error });
 }
 
 /** Whether the disk cannot give what is there, such as a sector that is worn out: it will not the next time either. */
-export function isUnreadable(error: unknown): error is DiskError {
-  return error instanceof DiskError && error.kind === 'io';
+export function isUnreadable(error: unknown): error is DiskError & { readonly kind: 'io' } {
+  return error instanceof DiskError && error.kind === 'io' && !(error instanceof SyncRefused);
 }
 
 export interface DiskFile {

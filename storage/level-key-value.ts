@@ -9,7 +9,7 @@ import { Level } from 'level';
 import type { OpenOptions } from 'level';
 import { millis } from '../raft/index.ts';
 import type { Clock } from './clock.ts';
-import { DiskError, remakeDirectory } from './disk.ts';
+import { DiskError, lacksSpace, remakeDirectory } from './disk.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { orDiskError } from './history-file.ts';
 import { KeyValueError } from './key-value.ts';
@@ -54,6 +54,7 @@ function keyValueError(cause: unknown, path: string): KeyValueError {
     message = error.message;
     const code = 'code' in error ? error.code : '';
     if (code === 'LEVEL_LOCKED') kind = 'locked';
+    else if (lacksSpace(error)) kind = 'full';
     else if (code === 'LEVEL_CORRUPTION' || message.includes('Corruption')) kind = 'damaged';
     // A file of the store was removed, or CURRENT has a corrupt name in it.
     else if (/No such file|cannot find the file|File not found/.test(message) && !message.includes('/LOCK:'))

@@ -52,9 +52,9 @@ export interface CopyRequest extends OffsetRange {
   readonly term: Term;
   /** If the donor's copy is damaged, it searches the damaged bytes for batches with these CRCs. */
   readonly crcs?: readonly number[];
-  /** From level 6: the donor sends no batches, and answers `missing` with a report. */
+  /** The donor sends no batches, and answers `missing` with a report. */
   readonly wantsReport?: boolean;
-  /** From level 6: with `missing`, the donor sends the intact batches that it finds in its hole. They may be another log's. */
+  /** With `missing`, the donor sends the intact batches that it finds in its hole. They may be another log's. */
   readonly wantsFound?: boolean;
 }
 
@@ -79,13 +79,6 @@ export interface Sighting extends ReportedBatch {
   readonly markEdge?: number | undefined;
 }
 
-/** The offsets and bytes of a hole in its file. */
-export interface SearchedHole extends Pick<Sighting, 'base' | 'end' | 'from' | 'to'> {
-  /** Its first batch began at `from`, and its last one ended at `to`. */
-  readonly startsExactly: boolean;
-  readonly endsExactly: boolean;
-}
-
 /** What a replica knows of the batches in a range. */
 export interface BatchReport {
   /** The range has no hole. */
@@ -94,11 +87,9 @@ export interface BatchReport {
   readonly listed: readonly ReportedBatch[];
   /** Where its list names none, with their neighbours in the file. */
   readonly found: readonly Sighting[];
-  /** Only release 0.6.0 reads it. Without it, that release would ignore `found`. */
-  readonly hole?: SearchedHole;
   /** Its list names every batch that it had in this hole. */
   readonly hasAllEntries?: boolean;
-  /** Its file is evidently another log's, so `found` disputes nothing. Release 0.6.0 neither sends nor reads it. */
+  /** Its file is evidently another log's, so `found` disputes nothing. */
   readonly isForeign?: boolean;
 }
 

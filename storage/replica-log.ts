@@ -235,8 +235,6 @@ export interface ReplicaLog {
   readonly rebuildTo?: LogPosition | undefined;
   /** Only if the log could not be opened, so that `recovered` is just its checkpoint: how far it had got. Null: unknown. */
   readonly reached?: { readonly position: LogPosition; readonly hardState: HardState } | null;
-  /** It has failed, and no retry will open it: its directory or its journal records are gone, or a file contradicts them. */
-  readonly needsRebuild?: boolean;
   /** False until a deferred check of its files has ended (`StoreOptions.checkedLogsMax`). Reads and changes start it and wait for it. */
   readonly isChecked: boolean;
   /** Resolves when {@link isChecked}. Damage is a {@link failure}, not a rejection. */

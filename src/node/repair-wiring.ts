@@ -123,13 +123,13 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     for (const [each, at] of recent) if (now - at > GIVE_WAY_INTERVAL_MS) recent.delete(each);
     const peerStart = deletedElsewhere(others, outcome, status.peers);
     const isDeleted = peerStart !== undefined;
-    if (recent.has(group) || !(isDeleted || isServedElsewhere(others, outcome, (peer) => isOlder(node, peer)))) return;
+    if (recent.has(group) || !(isDeleted || isServedElsewhere(others, outcome))) return;
     recent.set(group, now);
     // The next leader may not be that peer. After an unclean election, a peer may report the start of a log that it has given up.
     const { role } = partition.replica.core;
     if (isDeleted && role.kind === 'leader')
       partition.advanceLogStart(Math.min(peerStart, role.termStart, partition.highWatermark));
-    const cause = isDeleted ? 'its peers have deleted those records' : 'its peers run an older release';
+    const cause = isDeleted ? 'its peers have deleted those records' : 'one of its segments begins inside a batch';
     node.hosting.stepAside(group, `its damage cannot be repaired: ${outcome.error ?? cause}`);
   };
 }

@@ -20,9 +20,6 @@ import type { ListColumn } from './list-file.ts';
 import { rebuildList } from './list-rebuild.ts';
 import type { KnownEntries } from './list-rebuild.ts';
 
-/** The first directory format with these files. */
-export const LISTS_FORMAT = 6;
-
 /** A start removes what a crash leaves under this name. */
 const REPLACEMENT_SUFFIX = `.new${CLEANED_SUFFIX}`;
 /** Of the entries in memory, a lookup decodes this many. */

@@ -8,7 +8,6 @@
 import { assert, millis, offset, term } from '../../raft/index.ts';
 import type { GroupId, Incarnation, Voter } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
-import type { Disk } from '../disk.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { JsonObject } from '../json.ts';
 import type { KeyValueChange } from '../key-value.ts';
@@ -35,6 +34,7 @@ import type {
 } from '../store.ts';
 import type { Checkpointer } from './checkpointer.ts';
 import { logsPath } from './data-directory.ts';
+import type { WaitingDisk } from './waiting-disk.ts';
 import { FORMAT_VERSION_MAX, putJson } from './data-keys.ts';
 import type { StoredIdentity, StoredStanding } from './data-keys.ts';
 import type { JournalRescue } from './journal-rescue.ts';
@@ -51,7 +51,7 @@ import type { SequenceFile } from './sequence-file.ts';
 
 export interface DiskStoreParts {
   readonly directory: string;
-  readonly disk: Disk;
+  readonly disk: WaitingDisk;
   readonly files: FileCache;
   readonly meta: MetaStore;
   readonly quarantine: Quarantine;
@@ -413,6 +413,7 @@ export class DiskStore implements Store {
   async close(): Promise<void> {
     this.#closing = true;
     this.#parts.quarantine.close();
+    this.#parts.disk.giveUp();
     const { host, checkpointer, rescue, journal, meta, files } = this.#parts;
     let isWhole = true;
     host.close(() => {

@@ -9,7 +9,7 @@
  */
 import { millis } from '../../raft/index.ts';
 import type { Clock } from '../clock.ts';
-import { DiskError } from '../disk.ts';
+import { DiskError, lacksSpace, SyncRefused } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import type { PlacedRecord } from '../journal/journal-replay.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -115,7 +115,8 @@ export class JournalRescue {
         if (isWanted) await (this.#action = action());
         return isWanted;
       } catch (error) {
-        if (!(error instanceof DiskError)) throw error;
+        // A file whose sync has failed is written again from its beginning.
+        if (!(error instanceof DiskError) || error instanceof SyncRefused) throw error;
         if (!(await this.#waitOut(error))) return false;
       }
     }
@@ -123,7 +124,7 @@ export class JournalRescue {
 
   /** Resolves to true, after a pause, if the refused action should be repeated. */
   async #waitOut(error: DiskError): Promise<boolean> {
-    const mayPass = error.kind === 'full' || error.kind === 'denied';
+    const mayPass = error.kind === 'denied' || lacksSpace(error);
     if (this.#replayed !== null || (mayPass && !this.#waits)) this.#gaveUp = error;
     if (this.#gaveUp !== null || !mayPass) return false;
     this.#options.onFull(error);

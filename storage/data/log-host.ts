@@ -12,6 +12,7 @@ import { millis } from '../../raft/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { Clock, Timer } from '../clock.ts';
 import type { Disk } from '../disk.ts';
+import { REFERENCES_FORMAT } from '../formats.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValue } from '../key-value.ts';
 import { HOLE_SEARCH_LIMITS } from '../log-integrity.ts';
@@ -29,8 +30,6 @@ import type { Checkpointer } from './checkpointer.ts';
 import { JournalWiper } from './journal-wiper.ts';
 import { LaggingLogs } from './lagging-logs.ts';
 
-/** The first directory format whose journal may hold references. */
-const REFERENCES_FORMAT = 2;
 /** A checkpoint is due this long after the first change that none covers. */
 const CHECKPOINT_MS = 30_000;
 const SPACE_MS = 1000;
@@ -62,7 +61,7 @@ export interface LogHostOptions {
 }
 
 /** Who, besides the segments, finds out that there is no space, or no file handle. */
-export type SpaceWaiter = 'free bytes' | 'journal' | 'key-value store' | 'file handles' | 'rescue';
+export type SpaceWaiter = 'free bytes' | 'journal' | 'key-value store' | 'file calls' | 'rescue';
 
 type TimerName = 'checkpoint' | 'space' | `sync ${number}` | 'wipe';
 

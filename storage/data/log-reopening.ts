@@ -3,7 +3,7 @@
  * log that has failed, and names the place.
  */
 import { METADATA_GROUP, offset } from '../../raft/index.ts';
-import { DiskError } from '../disk.ts';
+import { isUnreadable, SyncRefused } from '../disk.ts';
 import { NO_RECORDS } from '../journal/record-scan.ts';
 import type { LogRecords } from '../journal/record-scan.ts';
 import { DiskLog } from '../log/disk-log.ts';
@@ -153,7 +153,7 @@ async function tryRecover(
         ...reachedSince(record, plan.facts, environment.formatVersion),
         failure: lasting(environment, error, failure, record),
         whole: true,
-        lossy: record.lossy || lost,
+        lossy: record.lossy || lost || (plan.unsynced && error instanceof SyncRefused && error.mayHaveDropped),
       },
     };
   }
@@ -187,7 +187,7 @@ async function checkIdleFiles(
  * its peers can make good; but of metadata, without which a node can do nothing.
  */
 function lasting(environment: LogEnvironment, error: unknown, failure: LogFailure, { group }: GroupRecord): LogFailure {
-  const isLocal = error instanceof DiskError && error.kind === 'io' && group !== METADATA_GROUP;
+  const isLocal = isUnreadable(error) && group !== METADATA_GROUP;
   if (isLocal && environment.ioErrorIsDamage) return { ...failure, kind: 'damaged' };
   return failure.kind === 'full' ? { ...failure, kind: 'disk', transient: 'full' } : failure;
 }

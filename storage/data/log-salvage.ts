@@ -10,8 +10,9 @@
  */
 import { assert, isUpToDate, offset, term } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
+import { REBUILD_FORMAT } from '../formats.ts';
 import { NO_RECORDS } from '../journal/record-scan.ts';
-import { compactedAtMost, reachedBy, REBUILD_FORMAT } from '../log/checkpoint/group-record.ts';
+import { compactedAtMost, reachedBy } from '../log/checkpoint/group-record.ts';
 import type { GroupRecord, Reached } from '../log/checkpoint/group-record.ts';
 import { untruncatedEnd } from '../log/checkpoint/truncated-since.ts';
 import type { LogEnvironment } from '../log/log-environment.ts';

@@ -10,6 +10,7 @@
  */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId } from '../../raft/index.ts';
+import { DEFERRED_CHECKS_FORMAT } from '../formats.ts';
 import { FILE_VERSION, isJournalName, JournalFiles, versionOfJournal } from '../journal/journal-file.ts';
 import { EMPTY_REPLAY, replayJournal } from '../journal/journal-replay.ts';
 import type { JournalFileBytes, Replay } from '../journal/journal-replay.ts';
@@ -115,7 +116,9 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
     options.limits.journalFileBytes,
   );
   const parts = await construct(options, opened, found, replayed, files);
-  const mayDefer = opened.identity.formatVersion >= 4 && found.records.size > (options.checkedLogsMax ?? Infinity);
+  const mayDefer =
+    opened.identity.formatVersion >= DEFERRED_CHECKS_FORMAT &&
+    found.records.size > (options.checkedLogsMax ?? Infinity);
   const powerLost = standing.kind === 'other-boot';
   const marked = powerLost ? markUnsyncedLossy(found.records, opened.identity.formatVersion) : [];
   await removeStaleRescued(disk, options.directory, found.records.values());
@@ -125,7 +128,7 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   // All logs are known. From here on a want of handles would pass for their failure, and be recorded as one.
   disk.beginToWait({
     makeRoom: () => parts.files.segments.closeIdle(),
-    onWait: (refusal) => parts.host.noteSpace('file handles', refusal),
+    onWait: (refusal) => parts.host.noteSpace('file calls', refusal),
   });
   const { registered, attempted } = standing;
   const stored: StoredStanding = { registered, attempted, bootId: options.bootId, clean: false };
@@ -156,7 +159,7 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
   return new DiskStore({
     ...parts,
     directory: options.directory,
-    disk: options.disk,
+    disk,
     files: parts.files.segments,
     snapshots,
     identity: { ...opened.identity, clusterId: options.clusterId ?? opened.identity.clusterId },
@@ -356,7 +359,17 @@ async function construct(
     space,
     warn: options.warn,
     directory,
-    ports: { disk, clock, files: segments, buffers, newSalt, formatVersion, isRepairable, isPreview },
+    ports: {
+      disk,
+      clock,
+      files: segments,
+      buffers,
+      newSalt,
+      formatVersion,
+      isRepairable,
+      isPreview,
+      warn: options.warn,
+    },
     clock,
     disk,
     journal,

@@ -13,7 +13,7 @@
 import { millis } from '../../raft/index.ts';
 import type { LogPosition } from '../../raft/index.ts';
 import type { Clock, Timer } from '../clock.ts';
-import { DiskError } from '../disk.ts';
+import { DiskError, lacksSpace } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import type { QuarantineOptions } from '../log/log-environment.ts';
 import type { StoreOptions } from '../open-store.ts';
@@ -97,7 +97,7 @@ export class Quarantine {
       await this.#disk.rename(unfinished, path);
     } catch (error) {
       await this.#disk.removeTree(unfinished);
-      if (!(error instanceof DiskError && error.kind === 'full')) throw error;
+      if (!lacksSpace(error)) throw error;
       this.#options.warn?.('a replica is waiting for disk space to quarantine records', { log, bytes });
       return false;
     }

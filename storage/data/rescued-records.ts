@@ -11,12 +11,12 @@
  */
 import { datasyncFailed, isUnreadable, syncFault } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
+import { REBUILD_FORMAT } from '../formats.ts';
 import { RANGE_BYTES } from '../journal/journal-replay.ts';
 import type { PlacedRecord } from '../journal/journal-replay.ts';
 import { decodeRecord, encodeRecordHead, prepareEntry } from '../journal/journal-record.ts';
 import type { JournalRecord } from '../journal/journal-record.ts';
 import type { LogRecords } from '../journal/record-scan.ts';
-import { REBUILD_FORMAT } from '../log/checkpoint/group-record.ts';
 import type { GroupRecord } from '../log/checkpoint/group-record.ts';
 import { DamageError } from '../segment/damage.ts';
 import { readWhole } from '../read-whole.ts';

@@ -14,6 +14,7 @@ import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { DiskError, isUnreadable } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
+import { OWNER_FORMAT } from '../formats.ts';
 import { orDiskError } from '../history-file.ts';
 import { asBuffer, readInt64, writeInt64 } from '../int64.ts';
 import type { Warn } from '../open-store.ts';
@@ -23,8 +24,6 @@ import { removeIfThere } from '../segment/remove-file.ts';
 const MAGIC = 0x464c5351;
 const CRC_AT = 28;
 const FILE_BYTES = 32;
-/** From this format, the node id and its CRC follow. They tell whose directory it is when the key-value store is lost. */
-const OWNER_FORMAT = 8;
 const OWNER_BYTES = 8;
 
 export interface DurableSequences {

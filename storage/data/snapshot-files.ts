@@ -174,8 +174,8 @@ export class SnapshotFiles implements SnapshotStore {
     if (this.#isMade) return;
     // Synced even if it is there: a killed process may not have come to it.
     await this.#disk.makeDirectory(this.#directory);
-    this.#isMade = true;
     await this.#disk.syncDirectory(this.#directory.slice(0, this.#directory.lastIndexOf('/')));
+    this.#isMade = true;
   }
 
   /** On a full disk they would take what space there is, one after the other. */

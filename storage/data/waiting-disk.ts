@@ -5,10 +5,12 @@
  *  open, list … ──no handle──▶ files that nobody uses are closed ──▶ a pause ──▶ again          for longer: it is told
  * ```
  * Only what opens something can be refused so, and then nothing of it has been done: a sync that failed is another matter.
+ *
+ * The sync of a directory also waits for space. Unlike a file's pages, the entries that it could not write are not dropped.
  */
 import { millis } from '../../raft/index.ts';
 import type { Clock } from '../clock.ts';
-import { DiskError } from '../disk.ts';
+import { DiskError, lacksSpace } from '../disk.ts';
 import type { DirectoryEntry, Disk, DiskFile, OpenMode } from '../disk.ts';
 import type { LatencyHistogram } from '../latency-histogram.ts';
 
@@ -32,6 +34,7 @@ export class WaitingDisk implements Disk {
   #hooks: WaitingDiskHooks | null = null;
   #waiting = 0;
   #isTold = false;
+  #waitsForSpace = true;
 
   constructor(disk: Disk, clock: Clock) {
     if (disk.syncLatency !== undefined) this.syncLatency = disk.syncLatency;
@@ -42,6 +45,11 @@ export class WaitingDisk implements Disk {
   /** Until now refusals were passed on: who starts a node without handles is told at once. */
   beginToWait(hooks: WaitingDiskHooks): void {
     this.#hooks = hooks;
+  }
+
+  /** The store closes. */
+  giveUp(): void {
+    this.#waitsForSpace = false;
   }
 
   open(path: string, mode: OpenMode): Promise<DiskFile> {
@@ -61,7 +69,9 @@ export class WaitingDisk implements Disk {
   }
 
   syncDirectory(path: string): Promise<void> {
-    return this.#patiently(() => this.#disk.syncDirectory(path));
+    const mayPass = (error: unknown): error is DiskError =>
+      isForHandles(error) || (this.#waitsForSpace && lacksSpace(error));
+    return this.#patiently(() => this.#disk.syncDirectory(path), mayPass);
   }
 
   exists(path: string): Promise<boolean> {
@@ -88,23 +98,23 @@ export class WaitingDisk implements Disk {
     return this.#disk.totalBytes(path);
   }
 
-  #patiently<T>(action: () => Promise<T>): Promise<T> {
-    return action().catch((error: unknown) => this.#again(error, action));
+  #patiently<T>(action: () => Promise<T>, mayPass = isForHandles): Promise<T> {
+    return action().catch((error: unknown) => this.#again(error, action, mayPass));
   }
 
-  async #again<T>(refusal: unknown, action: () => Promise<T>): Promise<T> {
+  async #again<T>(refusal: unknown, action: () => Promise<T>, mayPass: typeof isForHandles): Promise<T> {
     const hooks = this.#hooks;
-    if (hooks === null || !isForHandles(refusal)) throw refusal;
+    if (hooks === null || !mayPass(refusal)) throw refusal;
     const since = this.#clock.now();
     this.#waiting += 1;
     try {
       for (let error: DiskError = refusal; ;) {
-        hooks.makeRoom();
+        if (error.kind === 'handles') hooks.makeRoom();
         await new Promise<void>((resolve) => this.#clock.setTimer(AGAIN_MS, resolve));
         try {
           return await action();
         } catch (next) {
-          if (!isForHandles(next)) throw next;
+          if (!mayPass(next)) throw next;
           error = next;
         }
         if (this.#isTold || this.#clock.now() - since < TOLD_MS) continue;

@@ -103,7 +103,7 @@ export class JournalFiles {
       const path = `${this.#directory}/${name}`;
       this.#lastNumber = Math.max(this.#lastNumber, Number(name.slice(0, 8)));
       const file = await this.#disk.open(path, 'write');
-      await file.write([this.#header()], 0);
+      await file.write([this.header()], 0);
       this.#spares.push({ file, path, lastSequence: 0 });
     }
   }
@@ -258,7 +258,7 @@ export class JournalFiles {
       for (let at = 0; at < reserved; at += zeros.length) {
         await file.write([zeros.subarray(0, Math.min(zeros.length, reserved - at))], at);
       }
-      await file.write([this.#header()], 0);
+      await file.write([this.header()], 0);
       await file.datasync();
       await this.#disk.syncDirectory(this.#directory);
     } catch (error) {
@@ -269,7 +269,7 @@ export class JournalFiles {
     this.#spares.push({ file, path, lastSequence: 0 });
   }
 
-  #header(): Buffer {
+  header(): Buffer {
     const header = Buffer.alloc(JOURNAL_HEADER_BYTES);
     header.writeUInt32BE(FILE_MAGIC, 0);
     header.writeUInt32BE(FILE_VERSION, 4);

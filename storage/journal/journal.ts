@@ -14,7 +14,7 @@
  */
 import { assert, millis } from '../../raft/index.ts';
 import type { Clock } from '../clock.ts';
-import { DiskError } from '../disk.ts';
+import { DiskError, lacksSpace } from '../disk.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import type { JournalFiles } from './journal-file.ts';
 import { JOURNAL_HEADER_BYTES } from './journal-file.ts';
@@ -72,6 +72,8 @@ export class Journal {
   #scheduled = false;
   #stopped = false;
   #isFull = false;
+  /** The first sync of the active file has failed, and may have had to cover its header. */
+  #mayLackHeader = false;
   #gaveUp = false;
   #allowedThrough: number;
   #assignedBytes = 0;
@@ -290,7 +292,10 @@ export class Journal {
     this.#running = true;
     let pending;
     try {
-      pending = active.file.write(buffers, this.#position);
+      pending =
+        this.#mayLackHeader && this.#position === JOURNAL_HEADER_BYTES
+          ? active.file.write([files.header(), ...buffers], 0)
+          : active.file.write(buffers, this.#position);
     } catch (error) {
       this.#onFailure(error);
       return;
@@ -306,6 +311,9 @@ export class Journal {
     return file.datasync().then(
       () => this.#finishRound(round, bytes),
       (error: unknown) => {
+        // The kernel may have dropped the round's pages, so it is written again and not only synced again.
+        this.#mayLackHeader = this.#position === JOURNAL_HEADER_BYTES;
+        if (lacksSpace(error)) return this.#onFailure(error);
         this.#stopped = true;
         this.#options.fatal(`journal sync failed: ${String(error)}`);
       },
@@ -318,6 +326,7 @@ export class Journal {
     assert(last !== undefined && files.active !== null, 'a finished round has records and a file');
     this.#queue = this.#queue.slice(round.length);
     this.#position += bytes;
+    this.#mayLackHeader = false;
     for (const { countedBytes } of round) this.#writtenBytes += countedBytes;
     this.#rounds += 1;
     this.#lastRoundBytes = bytes;

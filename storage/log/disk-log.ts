@@ -7,9 +7,11 @@
  * ```
  */
 import { assert, byteCount, METADATA_GROUP, offset } from '../../raft/index.ts';
+import { SyncRefused } from '../disk.ts';
 import type { ByteCount, GroupId, LogPosition, Offset, RecoveredLog, TermStart } from '../../raft/index.ts';
 import { marksHole } from '../batch/index.ts';
 import { headerOf } from '../batches-of.ts';
+import { REBUILD_FORMAT } from '../formats.ts';
 import type { LogIntegrity } from '../log-integrity.ts';
 import { holdAll } from '../receive-buffers.ts';
 import { DiskIntegrity } from '../repair/disk-integrity.ts';
@@ -34,14 +36,7 @@ import { Scheduler } from '../scheduler.ts';
 import type { FileRegion } from '../zero-copy.ts';
 import { FileMoves } from './compaction/file-moves.ts';
 import type { FileMove } from './compaction/file-moves.ts';
-import {
-  compactedAtMost,
-  encodeGroupRecord,
-  groupKey,
-  reachedBy,
-  REBUILD_FORMAT,
-  rewrittenFrom,
-} from './checkpoint/group-record.ts';
+import { compactedAtMost, encodeGroupRecord, groupKey, reachedBy, rewrittenFrom } from './checkpoint/group-record.ts';
 import type { GroupRecord, Reached } from './checkpoint/group-record.ts';
 import { effectiveSettings, recoveredOf } from './log-beginning.ts';
 import { captureOf } from './checkpoint/log-capture.ts';
@@ -215,12 +210,6 @@ export class DiskLog implements ReplicaLog, HostedLog {
 
   get lossy(): boolean {
     return this.#lossy;
-  }
-
-  get needsRebuild(): boolean {
-    const { failure, whole } = this.#record;
-    const isDamaged = failure?.kind === 'damaged' && (failure.position !== null || failure.path === this.set.directory);
-    return isDamaged || (failure !== null && !whole);
   }
 
   get failure(): LogFailure | null {
@@ -459,6 +448,9 @@ export class DiskLog implements ReplicaLog, HostedLog {
     if (failure === null) throw error;
     if (this.pipeline.stopped) return;
     const isFull = failure.kind === 'full' && !this.offline;
+    // Like a power loss, it may have taken the batches that bypassed the journal.
+    const isJournaled = this.#settings.flush === 'always' && this.#record.flush === 'always';
+    if (error instanceof SyncRefused && error.mayHaveDropped && !isJournaled) this.markLossy();
     this.#fail(failure);
     if (isFull) return;
     this.health.halt(failure);

@@ -1,7 +1,7 @@
 /**
  * The error with which reads of a failed log reject; `failure` is what the log says of itself.
  */
-import { DiskError } from '../disk.ts';
+import { DiskError, SyncRefused } from '../disk.ts';
 import type { Hole } from '../log-integrity.ts';
 import type { LogFailure } from '../replica-log.ts';
 import { DamageError } from '../segment/damage.ts';
@@ -41,6 +41,7 @@ export function failureOf(error: unknown): LogFailure | null {
     return { kind: 'damaged', path: error.path, position: error.position, reason: error.reason };
   if (!(error instanceof DiskError)) return null;
   const place = { path: error.path, position: null, reason: error.message };
+  if (error instanceof SyncRefused) return { kind: 'disk', transient: 'full', ...place };
   if (error.kind === 'denied' || error.kind === 'handles') return { kind: 'disk', transient: error.kind, ...place };
   return { kind: error.kind === 'full' ? 'full' : 'disk', ...place };
 }

@@ -17,7 +17,7 @@ import { segmentFor } from '../segment/segment-read.ts';
 import { isForeignFile } from '../unproven/foreign-file.ts';
 import { reportOf } from './batch-table.ts';
 import { donate, firstTermOf } from './donations.ts';
-import { describeHole, near, overlapping, searchForRequest } from './hole-search.ts';
+import { near, overlapping, searchForRequest } from './hole-search.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 
@@ -35,7 +35,6 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   const segment = segmentFor(log.set.segments, request.base);
   if (response.kind !== 'missing' || segment?.list == null || request.base < log.facts.logStart) return response;
   const { cuts } = holes;
-  const hole = segment.holes.find(({ end }) => end > request.base);
   const cursor = new ListCursor(segment.list);
   const listed: ReportedBatch[] = [];
   const unknown: ListEntry[] = [];
@@ -59,8 +58,7 @@ export async function reportBatches(target: RepairedLog, request: CopyRequest): 
   // An empty report would hide a batch that disputes the other replica's.
   if (holes.cuts !== cuts || segment.removed) throw new RepairAbandoned('the segment has changed');
   const hasAllEntries = unknown.length === 0 && !segment.isDoubted;
-  const report = { base: request.base, end, isServed: false, listed, found, hasAllEntries, isForeign };
-  return limited(hole === undefined ? report : { ...report, hole: describeHole(segment, hole) });
+  return limited({ base: request.base, end, isServed: false, listed, found, hasAllEntries, isForeign });
 }
 
 function limited({ base, end, listed, found, ...rest }: RangeReport): CopyResponse {

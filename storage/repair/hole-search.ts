@@ -3,7 +3,7 @@ import { offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import { firstAbove, MARK_TERM, UNKNOWN_CRC } from '../batch-list/list-entries.ts';
 import type { ListEntry } from '../batch-list/list-entries.ts';
-import type { OffsetRange, SearchedHole, Sighting } from '../log-integrity.ts';
+import type { OffsetRange, Sighting } from '../log-integrity.ts';
 import { FileWindow } from '../segment/file-window.ts';
 import type { Segment, SegmentHole } from '../segment/segment.ts';
 import type { Span } from '../spans.ts';
@@ -178,18 +178,9 @@ function haveSameBytes(left: readonly SegmentHole[], right: readonly SegmentHole
   );
 }
 
-/** Which edges of the hole are those of a batch. */
-export function describeHole(segment: Segment, { kind, base, end, from, to }: SegmentHole): SearchedHole {
-  const startsExactly = kind === 'bytes';
-  // A truncation inside a hole keeps all its bytes, and ends the segment.
-  return {
-    base,
-    end,
-    from,
-    to,
-    startsExactly,
-    endsExactly: startsExactly && (to < segment.bytes || segment.lastCrc !== null),
-  };
+/** Whether the hole's last byte is that of a batch. A truncation inside a hole keeps all its bytes, and ends the segment. */
+export function endsExactly(segment: Segment, { kind, to }: SegmentHole): boolean {
+  return kind === 'bytes' && (to < segment.bytes || segment.lastCrc !== null);
 }
 
 /** An intact batch with offsets that the segment lacks, and the entry for its first offset. */

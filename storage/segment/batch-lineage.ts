@@ -6,12 +6,10 @@ export interface Lineage {
   readonly baseSequence: number;
   /** Null once a delete horizon has replaced it. */
   readonly baseTimestamp: number | null;
-  /** Of the records that are left. Only release 0.6.0 reads it. */
-  readonly maxTimestamp: number;
 }
 
-export function lineageOf({ attributes, baseSequence, baseTimestamp, maxTimestamp }: BatchHeader): Lineage {
-  return { baseSequence, baseTimestamp: (attributes & DELETE_HORIZON_BIT) === 0 ? baseTimestamp : null, maxTimestamp };
+export function lineageOf({ attributes, baseSequence, baseTimestamp }: BatchHeader): Lineage {
+  return { baseSequence, baseTimestamp: (attributes & DELETE_HORIZON_BIT) === 0 ? baseTimestamp : null };
 }
 
 /** Timestamps that do not overlap prove nothing: they can be in any order, and a horizon leaves only the largest. */

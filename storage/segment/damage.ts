@@ -1,7 +1,7 @@
 /**
  * Damage found in a file below the durable point: the exact place, and why.
  */
-import { DiskError } from '../disk.ts';
+import { DiskError, isUnreadable } from '../disk.ts';
 
 /** A file's bytes are not those that were written. */
 export class DamageError extends Error {
@@ -21,7 +21,9 @@ export class DamageError extends Error {
 
 /** Whether a read failed because of the file's contents, as opposed to permissions, handles or a bug. */
 export function isDamage(error: unknown): error is DamageError | DiskError {
-  return error instanceof DamageError || (error instanceof DiskError && ['io', 'missing'].includes(error.kind));
+  return (
+    error instanceof DamageError || isUnreadable(error) || (error instanceof DiskError && error.kind === 'missing')
+  );
 }
 
 export async function orDamage<T>(read: Promise<T>): Promise<T | DamageError | DiskError> {

@@ -10,6 +10,7 @@ import { visitingListed } from '../batch-list/list-cursor.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import { asBuffer } from '../int64.ts';
+import type { Warn } from '../open-store.ts';
 import type { Clock } from '../clock.ts';
 import { BATCH_HEADER_BYTES, readBatchHeader } from './batch-header.ts';
 import { DamageError, orDamage } from './damage.ts';
@@ -34,6 +35,7 @@ export interface IndexPorts extends WalkPorts {
   readonly newSalt: () => number;
   /** Of the data directory. */
   readonly formatVersion: () => number;
+  readonly warn?: Warn | undefined;
   /** See `StoreOptions`. */
   readonly isRepairable?: ((group: GroupId) => boolean) | undefined;
 }

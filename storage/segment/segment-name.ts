@@ -19,3 +19,6 @@ export function segmentBaseOf(name: string): Offset | null {
   const value = match === null ? Number.NaN : Number(match[1]);
   return Number.isSafeInteger(value) ? offset(value) : null;
 }
+
+/** Added to the name of a file that looks like a segment, and is none. */
+export const STRAY_SUFFIX = '.stray';

@@ -12,7 +12,7 @@
  */
 import { assert, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { BatchList, EMPTY_LIST, LISTS_FORMAT } from '../batch-list/batch-list.ts';
+import { BatchList, EMPTY_LIST } from '../batch-list/batch-list.ts';
 import { MARK_TERM } from '../batch-list/list-entries.ts';
 import { listPath } from '../batch-list/list-file.ts';
 import { findListedCut } from '../batch-list/listed-cut.ts';
@@ -21,6 +21,7 @@ import { isErasureMark, marksHole } from '../batch/index.ts';
 import { headerOf } from '../batches-of.ts';
 import { datasyncFailed, DiskError, syncFault } from '../disk.ts';
 import type { Pending } from '../disk.ts';
+import { LISTS_FORMAT } from '../formats.ts';
 import type { StoredBatch } from '../replica-log.ts';
 import { checksumsPath } from '../unlisted/batch-checksums.ts';
 import { ANY_TERM } from '../unlisted/checksum-entries.ts';
@@ -31,6 +32,7 @@ import { removeIfThere } from './remove-file.ts';
 import { loadIndex, removeIndex, saveIndex } from './segment-index.ts';
 import type { IndexPorts } from './segment-index.ts';
 import { seekTime, walkFromOffset } from './segment-seek.ts';
+import { STRAY_SUFFIX } from './segment-name.ts';
 import { emptySummary, RELATIVE_MAX, Segment } from './segment.ts';
 import type { LargestTimestamp, NotedBatch, SegmentCut, SegmentSummary } from './segment.ts';
 
@@ -289,6 +291,17 @@ export class SegmentSet {
     await removeIfThere(this.ports.disk, `${listPath(this.directory, base)}${suffix}`);
   }
 
+  /** Renames a file with a segment's name that this log never wrote. Nothing says what it holds, so it is not deleted. */
+  async setAside(base: Offset): Promise<void> {
+    const stray = new Segment(this.directory, emptySummary(base));
+    this.ports.files.forget(stray.path);
+    await this.removeLists(stray);
+    await this.#removeIndex(stray);
+    await this.ports.disk.rename(stray.path, `${stray.path}${STRAY_SUFFIX}`);
+    this.directoryDirty = true;
+    this.ports.warn?.('a stray file in a log directory was renamed', { path: `${stray.path}${STRAY_SUFFIX}` });
+  }
+
   /** Takes a segment that recovery found behind the others. Its name may never have been synced by who made it. */
   adopt(segment: Segment): void {
     assert(segment.base >= this.end || this.#segments.length === 0, () => `${segment.path} lies below the end`);
@@ -366,7 +379,12 @@ export class SegmentSet {
 
   async #begin(base: Offset): Promise<Segment> {
     const segment = this.newSegment(base);
-    const open = await this.ports.files.use(segment.path, 'exclusive');
+    const create = (): Promise<OpenFile> => this.ports.files.use(segment.path, 'exclusive');
+    const open = await create().catch(async (error: unknown) => {
+      if (!(error instanceof DiskError && error.kind === 'exists')) throw error;
+      await this.setAside(base);
+      return create();
+    });
     open.release();
     this.directoryDirty = true;
     this.#segments.push(segment);

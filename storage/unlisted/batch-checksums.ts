@@ -7,6 +7,7 @@
 import type { Offset } from '../../raft/index.ts';
 import { datasyncFailed } from '../disk.ts';
 import type { Disk } from '../disk.ts';
+import { CHECKSUMS_FORMAT } from '../formats.ts';
 import type { BatchHeader } from '../segment/batch-header.ts';
 import type { ReadPorts } from '../segment/file-window.ts';
 import { ChecksumCursor } from './checksum-cursor.ts';
@@ -15,9 +16,6 @@ import { ANY_TERM, checkOf, ChecksumBlocks, ENTRY_BYTES, entryAt, FIELD_BYTES, F
 import type { ChecksumEntry, Fields } from './checksum-entries.ts';
 import { orDamage } from '../segment/damage.ts';
 import { segmentFileName } from '../segment/segment-name.ts';
-
-/** The first directory format with these files. */
-export const CHECKSUMS_FORMAT = 5;
 
 const PAGE_BYTES = 4096;
 

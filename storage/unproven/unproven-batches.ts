@@ -8,7 +8,7 @@ import type { Donor, OffsetRange, Sighting, UnprovenOffer } from '../log-integri
 import { askForReports } from '../repair/batch-reports.ts';
 import type { RangeReport } from '../repair/batch-reports.ts';
 import { BatchTable } from '../repair/batch-table.ts';
-import { describeHole, isNewerThanMark, isUnproven, overlapping, searchHoles } from '../repair/hole-search.ts';
+import { endsExactly, isNewerThanMark, isUnproven, overlapping, searchHoles } from '../repair/hole-search.ts';
 import type { HoleSearch } from '../repair/hole-search.ts';
 import type { RepairedLog } from '../repair/repaired-log.ts';
 import { restoredFrom } from '../repair/segment-rewrite.ts';
@@ -128,7 +128,7 @@ function passesEndOfHole(segment: Segment, batch: Sighting): boolean {
   const hole = segment.holes.findLast(({ from }) => from <= batch.from);
   // The number of offsets in a damaged header may be wrong.
   const last = batch.isIntact ? batch.end - 1 : batch.base;
-  return hole !== undefined && describeHole(segment, hole).endsExactly && last >= hole.end;
+  return hole !== undefined && endsExactly(segment, hole) && last >= hole.end;
 }
 
 /** The holes look undamaged, yet the list could not be rebuilt from them. So some batch is wrong, and nothing shows which. */

@@ -1,6 +1,6 @@
 /** Large batches are synced in their segment, and the journal only refers to them. */
 import { describe, expect, it } from 'vitest';
-import { overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
+import { createAtRest, overwriteAtRest } from '../../chaos/sim/disk-damage.ts';
 import { LatencyHistogram } from '../../storage/latency-histogram.ts';
 import { ReferencePolicy } from '../../storage/log/write/reference-policy.ts';
 import { SegmentReferences } from '../../storage/log/write/segment-references.ts';
@@ -260,30 +260,55 @@ describe('a checkpointed segment that has lost its end', () => {
   });
 });
 
-describe('a copy of a segment under a name that no segment has', () => {
+describe.each([true, false])('a file with a name that no segment has (repairable: %s)', (isRepairable) => {
   const pairs = Array.from({ length: 15 }, (_, index) => makeBatch(2 * index, 1, { bytes: 2000, records: 2 }));
   const names = Array.from({ length: 32 }, (_, base) => base).filter((base) => base % 10 !== 0);
 
-  it.each(names)('costs no record at offset %i', async (base) => {
-    const { rig, store, log, disk } = await opened('stray');
+  async function killed(logStart = 0) {
+    const parts = await opened('stray');
+    const { rig, store, log } = parts;
     for (const batch of pairs) {
       await rig.persist(log, { append: [batch] });
       if (log.logEnd === 16) await rig.run(store.checkpoint());
     }
+    if (logStart > 0) await rig.persist(log, { logStart });
     rig.kill();
-    const stray = await rig.run(rig.machine.ports().disk.open(segment(base), 'create'));
-    await rig.run(Promise.resolve(stray.write([disk.cachedBytes(segment(0))], 0)));
-    rig.kill();
+    const reopen = async () => rig.openLog(await rig.tryOpen({}, { isRepairable: () => isRepairable }), SMALL);
+    return { ...parts, reopen };
+  }
 
-    const again = await rig.tryOpen({}, { isRepairable: () => true });
-    let reopened = await rig.openLog(again, SMALL);
-    if (reopened.failure !== null) {
-      expect(reopened.failure.path).toBe(segment(base));
-      await rig.run(again.rebuildLog(GROUP, false));
-      reopened = await rig.openLog(again, SMALL);
-      expect(again.status().quarantine).toHaveLength(1);
+  it.each(['empty', 'copied'])('costs no record at any offset: %s', async (kind) => {
+    for (const base of names) {
+      const { rig, disk, reopen } = await killed();
+      createAtRest(disk, segment(base), kind === 'empty' ? new Uint8Array(0) : disk.cachedBytes(segment(0)));
+      const log = await reopen();
+      expect([base, log.failure, log.integrity.holes]).toEqual([base, null, []]);
+      expect((await rig.readAll(log)).map(({ bytes }) => bytes)).toEqual(pairs.map(({ bytes }) => bytes));
     }
-    expect([reopened.failure, reopened.integrity.holes]).toEqual([null, []]);
-    expect((await rig.readAll(reopened)).map(({ bytes }) => bytes)).toEqual(pairs.map(({ bytes }) => bytes));
   });
+
+  it('does not hide the segment with the log start', async () => {
+    const { rig, disk, reopen } = await killed(24);
+    createAtRest(disk, segment(23), new Uint8Array(0));
+    const log = await reopen();
+    expect((await rig.readAll(log)).map(({ bytes }) => bytes)).toEqual(pairs.slice(12).map(({ bytes }) => bytes));
+  });
+
+  it('does not split the hole of a damaged batch', async () => {
+    const { disk, reopen } = await killed();
+    overwriteAtRest(disk, segment(20), 4000, new Uint8Array(100));
+    createAtRest(disk, segment(25), new Uint8Array(0));
+    const log = await reopen();
+    if (isRepairable) expect(log.integrity.holes).toMatchObject([{ base: 24, end: 26 }]);
+    else expect(log.failure).toMatchObject({ path: segment(20) });
+  });
+});
+
+it('renames a stray file that has the name of the next segment', async () => {
+  const { rig, log, disk } = await opened('in the way');
+  createAtRest(disk, segment(5), Buffer.from('notes'));
+  for (const batch of batches) await rig.persist(log, { append: [batch] });
+  expect(Buffer.from(disk.cachedBytes(`${segment(5)}.stray`)).toString()).toBe('notes');
+  rig.powerLoss('lose-all');
+  await expectAfterRestart(rig);
 });

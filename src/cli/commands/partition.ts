@@ -55,12 +55,10 @@ interface Found {
   readonly view: PartitionView | null;
 }
 
-/** A node of an older release sends only `lost`. */
-type Loss = Omit<LossAccepted, 'gaps' | 'withheld' | 'unasked'> &
-  Partial<LossAccepted> & {
-    /** Assessed as lost, but no longer damaged when the loss was to be accepted. */
-    readonly unconfirmed?: LossAccepted['lost'];
-  };
+type Loss = LossAccepted & {
+  /** Assessed as lost, but no longer damaged when the loss was to be accepted. */
+  readonly unconfirmed?: LossAccepted['lost'];
+};
 
 const rows = (label: string, cells: readonly string[]): (readonly [string, Cell])[] =>
   cells.map((cell, at) => [at === 0 ? label : '', cell]);
@@ -69,7 +67,7 @@ const unprovenOffsets = ({ unproven = [] }: Loss): readonly string[] =>
   unproven.map(({ node, firstOffset, endOffset }) => `${firstOffset} to ${endOffset - 1} on node ${node}`);
 
 function lossTable(loss: Loss): string {
-  const { topic, partition, node, leader, logEnd, lost, damage, aside, gaps = [], withheld = [], unasked = [] } = loss;
+  const { topic, partition, node, leader, logEnd, lost, damage, aside, gaps, withheld, unasked } = loss;
   const range = (from: number, to: number): string =>
     from === to ? 'none known' : `${from} to ${to - 1} (${counted(to - from, 'record')} at most)`;
   const offsets = gaps.map(({ firstOffset, endOffset }) => range(firstOffset, endOffset));
@@ -137,7 +135,7 @@ export async function recoverPartition(
     throw new CliError(
       EXIT.usage,
       'recovery discards the records of which no reachable replica has a good copy',
-      'restore the file from a copy of the data directory and restart the node, or add --accept-loss to continue',
+      'restore the file from a copy of the data directory, or move away one that does not belong there, and restart the node; or add --accept-loss to continue',
     );
   }
   if (loss?.unproven !== undefined)
@@ -188,9 +186,7 @@ async function assess(
     const loss = (await access.post(admin, path, 'assess-loss')) as LossAccepted;
     return { admin, unasked: loss.unasked, loss };
   } catch (error) {
-    // An older node responds with 404. There, a replica with known damage does not lead.
-    if (!(error instanceof CliError) || error.exitCode !== EXIT.data)
-      return withHint(error, 'recovery reads the whole partition: raise --timeout');
+    if (reasonOf(error) !== 'no-loss') return withHint(error, 'recovery reads the whole partition: raise --timeout');
     throw new CliError(EXIT.data, `node ${leader} leads ${topic}-${index}: no recovery is needed`);
   }
 }

@@ -5,9 +5,6 @@
  *  verify and repair all replicas ─▶ narrow their holes ─▶ repair again ─▶ plan ─▶ metadata ─▶ every replica writes the gaps
  * ```
  * Nothing is given up before the metadata has the plan, and from then on each replica's `GapWriter` finishes by itself.
- *
- * Below feature level 5 the metadata cannot hold the plan, so the leader sends it to the replicas that it reaches. The others
- * copy the gap if they have a hole there, and otherwise keep their records.
  */
 import type { NodeId } from '../../../raft/index.ts';
 import { describeFailure, failureOf, isName, isWhole } from '../../../storage/index.ts';
@@ -16,7 +13,6 @@ import { DAMAGED_SCHEDULES, damagedSchedules } from '../../cluster/controller/in
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { gapsOf } from '../../cluster/metadata/index.ts';
 import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { Verification } from '../../replication/repair/index.ts';
 import type { LogRepairs } from '../../replication/repair/index.ts';
@@ -123,9 +119,7 @@ export class GapRecovery {
 
   async run(leader: NodeId, request: Request): Promise<LossOutcome> {
     const result = await this.#ports.rpc.call(leader, RECOVER, request);
-    if (result.kind === 'ok') return result.value;
-    // In an older release, a replica with known damage does not lead.
-    return result.code === 'unsupported' ? noLoss(leader) : refused(503, `leader ${leader}: ${result.message}`);
+    return result.kind === 'ok' ? result.value : refused(503, `leader ${leader}: ${result.message}`);
   }
 
   /** Null: a recovery is running. */
@@ -243,6 +237,7 @@ export class GapRecovery {
     if (repair.error !== null) return refused(503, `the repair failed, so nothing was given up: ${repair.error}`);
     // Nobody may have been asked for damage that was found during the repair.
     if (unasked.has(self.node) || !areWithin(repair.holes, tried)) return changed();
+    if (repair.unstorable !== undefined) return refused(409, intactElsewhere(self.node, repair.unstorable));
     // As a gap, the range would commit, and a producer's retry would be acknowledged as its duplicate.
     const record = this.#ports.image().topicsById.get(request.topicId)?.partitions[request.index];
     if (record !== undefined && isUncommitted(electorsOf(record), partition.highWatermark, repair))
@@ -268,7 +263,7 @@ export class GapRecovery {
     loss: LossAccepted,
     release?: Release,
   ): Promise<LossOutcome> {
-    const { image, client, rpc, sink, store } = this.#ports;
+    const { client, rpc, sink, store } = this.#ports;
     const { topicId, topic, index } = partition.id;
     if (loss.unasked.length > 0)
       sink.log('warn', 'accepting a loss without asking all replicas', {
@@ -278,15 +273,13 @@ export class GapRecovery {
       });
     const quarantined = (): readonly string[] => store.status().quarantine.map(({ path }) => path);
     const before = new Set(quarantined());
-    if (image().featureLevel >= FeatureLevel.V5) {
-      const command = { kind: 'change-gaps', topicId, partition: index, leaderTerm, logStart: 0, added: gaps } as const;
-      const outcome = await client.ask(command, REQUEST_TIMEOUT, 'repeatable');
-      if (outcome.kind !== 'answer')
-        return refused(503, 'the controller did not respond, so the loss may or may not be accepted: retry');
-      const { answer } = outcome;
-      if (answer.kind === 'refused')
-        return refused(answer.refusal.reason === 'invalid-request' ? 409 : 503, answer.refusal.message);
-    }
+    const command = { kind: 'change-gaps', topicId, partition: index, leaderTerm, logStart: 0, added: gaps } as const;
+    const outcome = await client.ask(command, REQUEST_TIMEOUT, 'repeatable');
+    if (outcome.kind !== 'answer')
+      return refused(503, 'the controller did not respond, so the loss may or may not be accepted: retry');
+    const { answer } = outcome;
+    if (answer.kind === 'refused')
+      return refused(answer.refusal.reason === 'invalid-request' ? 409 : 503, answer.refusal.message);
     if (release === undefined) this.accepted += 1;
     const offsets = loss.gaps.map(({ firstOffset, endOffset }) => `${firstOffset}-${endOffset - 1}`).join();
     const message = release === undefined ? 'data loss accepted by an operator' : `${release.cause} damage given up`;
@@ -306,7 +299,6 @@ export class GapRecovery {
   }
 }
 
-/** A replica of release 0.6.0 makes no offer, and says only that it has unproven batches. */
 function previewOf(hasUnproven: boolean, offers: readonly (readonly [NodeId, UnprovenOffer | undefined])[]): Preview {
   const unproven = offers.flatMap(
     ([node, offer]) => offer?.ranges.map(({ base, end }) => ({ node, firstOffset: base, endOffset: end })) ?? [],
@@ -317,6 +309,11 @@ function previewOf(hasUnproven: boolean, offers: readonly (readonly [NodeId, Unp
     ...(unproven.length > 0 && { unproven }),
     ...(foreignFiles.length > 0 && { foreignFiles }),
   };
+}
+
+function intactElsewhere(leader: NodeId, nodes: readonly NodeId[]): string {
+  const copies = `the damaged records are intact on node ${nodes.join(', ')}, so nothing was given up`;
+  return `${copies}, but node ${leader} cannot store them: move its replica to another node, or stop it and remove the log directory`;
 }
 
 function noLoss(leader: NodeId): LossOutcome {

@@ -57,7 +57,7 @@ export type LossOutcome =
       readonly reason?: LossReason;
     };
 
-/** For the refusals that a caller acts on. Nodes of 0.7.0 and older send none, and their CLI matches the text. */
+/** For the refusals that a caller acts on. */
 type LossReason = 'no-loss' | 'changed';
 
 export function refused(status: 404 | 409 | 500 | 503, error: string, reason?: LossReason): LossOutcome {
@@ -73,6 +73,5 @@ export function changed(): LossOutcome {
 
 /** Whether a retry is safe. After another 503, a loss may have been accepted, which the retry would not report. */
 export function isChanged(outcome: LossOutcome): boolean {
-  // The text is for a leader of 0.7.0 or older.
-  return outcome.kind === 'refused' && (outcome.reason === 'changed' || outcome.error === CHANGED);
+  return outcome.kind === 'refused' && outcome.reason === 'changed';
 }

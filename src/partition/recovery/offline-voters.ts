@@ -2,8 +2,6 @@
 import { isUpToDate, offlinePosition, term as toTerm } from '../../../raft/index.ts';
 import type { GroupId, NodeId, PreVote } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { PeerTransport } from '../../replication/peer/index.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
@@ -11,7 +9,6 @@ import type { Partition } from '../partition.ts';
 export interface OfflineVotersPorts {
   readonly clock: Clock;
   readonly hosting: Pick<Hosting, 'recoveringReplica'>;
-  readonly image: () => MetadataImage;
   readonly transport: Pick<PeerTransport, 'send'>;
 }
 
@@ -25,7 +22,7 @@ export class OfflineVoters {
   }
 
   onPreVote(from: NodeId, group: GroupId, asked: PreVote): void {
-    const { clock, hosting, image, transport } = this.#ports;
+    const { clock, hosting, transport } = this.#ports;
     const replica = hosting.recoveringReplica(group);
     if (replica?.state.outage == null || replica.record.replication !== 'quorum') return;
     const { record, partition, state } = replica;
@@ -33,8 +30,7 @@ export class OfflineVoters {
     const term = toTerm(Math.max(core.term, log.reached?.hardState.term ?? 0));
     // The candidate must campaign above every term in which this voter may have led.
     transport.send(from, group, { kind: 'pre-vote-reply', term, granted: false });
-    const isGone =
-      state.outage?.cause === 'conflict' || (log.needsRebuild === true && image().featureLevel < FeatureLevel.V5);
+    const isGone = state.outage?.cause === 'conflict';
     const position = offlinePosition(core, log.reached && log.reached.position, isGone);
     if (position === null || !isUpToDate(asked.log, position)) return;
     if (clock.now() < (this.#reportedAt.get(partition) ?? -Infinity) + core.config.heartbeat) return;

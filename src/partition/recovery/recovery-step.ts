@@ -2,7 +2,6 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { availableVoters, isOfflineReplica, isUncheckedIsr } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Outage, ReplicaState } from '../hosting/replica-stage.ts';
 
 /** A replica that stepped aside returns after this long even if nobody took over. */
@@ -13,17 +12,17 @@ const LEADER_WAIT_MS = 2000;
 const LEADERLESS_RETRY_MS = 2000;
 
 const ADVICE = {
-  blocked: 'correct the owner, permissions or mount of the file: the replica then returns by itself',
+  blocked:
+    'free disk space, or correct the owner, permissions or mount of the file: the replica then returns by itself',
   conflict:
     'its log conflicts with that of the leader: if the leader is right, stop the node and remove the log directory',
   alone:
-    'it is the only replica: restore the file from a copy of the data directory and restart the node, or accept the loss: ' +
-    '`flotilla partition recover`',
+    'it is the only replica: restore the damaged file from a copy of the data directory, or move away a file that does not ' +
+    'belong there, and restart the node; if neither helps, accept the loss with `flotilla partition recover`',
   noLeader:
     'no other replica can lead without data loss: start the missing ones, or keep the intact records with `flotilla partition recover`',
   noQuorumLeader: 'it is rebuilt when another replica is available',
   uncheckedLeader: 'it is rebuilt when its leader has checked its own logs',
-  unknownVote: 'a quorum replica that lost records below feature level 5 cannot be rebuilt: move it to another node',
 };
 
 export interface Situation {
@@ -43,22 +42,19 @@ export interface RecoveryStep {
 }
 
 /** Whether the metadata disagrees with the replica's stage. */
-export function needsReport({ self, image, record, state }: Situation): boolean {
+export function needsReport({ self, record, state }: Situation): boolean {
   const { isr, elr, leader, leaderTerm, replication, replicas } = record;
   const { outage, stage } = state;
   const isShown = isOfflineReplica(record, self);
-  const isLevel5 = image.featureLevel >= FeatureLevel.V5;
   if (outage === null) {
     if (!isShown || stage === 'opening' || stage === 'rebuilding') return false;
-    // Under a leader, it returns by joining the ISR. An older controller takes every report for a failure, and clears the ELR.
-    return replication === 'quorum' || (leader === null && (isLevel5 || elr.includes(self)));
+    // Under a leader, it returns by joining the ISR.
+    return replication === 'quorum' || leader === null;
   }
   if (outage.cause === 'unmade' && replicas.length === 1) return false;
-  if (leader === self || (isLevel5 && !isShown)) return true;
+  if (leader === self || !isShown) return true;
   if (replication === 'quorum') return false;
-  if (isr.includes(self) || (elr.includes(self) && (stage === 'failed' || !isShown))) return true;
-  // The position reported at registration must not outlive the log.
-  if (!isShown && record.lossy.some(({ node }) => node === self)) return true;
+  if (isr.includes(self) || (elr.includes(self) && stage === 'failed')) return true;
   return outage.term !== null && leaderTerm <= outage.term;
 }
 
@@ -85,7 +81,6 @@ export function recoveryStep(situation: Situation, { cause, since }: Outage): Re
     case 'log-failed': {
       if (record.replicas.length === 1) return { action: 'wait', advice: ADVICE.alone };
       if (isQuorum) {
-        if (image.featureLevel < FeatureLevel.V5) return { action: 'reopen', advice: ADVICE.unknownVote };
         const hasSource = now >= since + LEADER_WAIT_MS && availableVoters(image, record).some((node) => node !== self);
         return hasLeader || hasSource ? { action: 'rebuild' } : { action: 'reopen', advice: ADVICE.noQuorumLeader };
       }

@@ -45,13 +45,9 @@ export function hasShorterSuccessor(
   return isUncommitted(electors, highWatermark, { ...outcome, lacking });
 }
 
-/** Whether an in-sync replica may serve the range although this one cannot copy it: its disk refuses, or that node is too old. */
-export function isServedElsewhere(
-  others: readonly NodeId[],
-  { error }: RepairOutcome,
-  isOlder: (node: NodeId) => boolean,
-): boolean {
-  return others.some((node) => error !== null || isOlder(node));
+/** Whether an in-sync replica may serve the range although this one cannot store a copy. */
+export function isServedElsewhere(others: readonly NodeId[], { error, unstorable }: RepairOutcome): boolean {
+  return others.some((node) => error !== null || unstorable?.includes(node) === true);
 }
 
 /** The log start of a peer, if a former leader has deleted records of a hole and only others learned of it. */

@@ -1,6 +1,7 @@
 /** Fills the holes of this node's logs from the other replicas, and serves their requests. See docs/internals/repair.md. */
 import { millis } from '../../../raft/index.ts';
 import type { GroupId, NodeId } from '../../../raft/index.ts';
+import { readBatchHeader } from '../../../storage/batch/index.ts';
 import {
   covers,
   describeFailure,
@@ -51,7 +52,7 @@ const UNPROVEN = 'intact batches have lost their batch list';
 export interface RepairOutcome {
   /** Those that remain. */
   readonly holes: readonly Hole[];
-  /** The nodes that are unreachable, run an older release, or whose log is offline. */
+  /** The nodes that are unreachable, or whose log is offline. */
   readonly unasked: readonly NodeId[];
   /** The nodes that have never received a part of the remaining holes. */
   readonly lacking: readonly NodeId[];
@@ -61,6 +62,8 @@ export interface RepairOutcome {
   readonly hasUnproven?: true;
   /** Of this node. Absent if it is empty. */
   readonly offer?: UnprovenOffer;
+  /** The nodes with an intact batch that this log cannot store, because one of its segments begins inside it. Absent if there are none. */
+  readonly unstorable?: readonly NodeId[];
   /** What this node's disk refused. */
   readonly error: string | null;
   /** The log was closed during the attempt. */
@@ -207,12 +210,15 @@ export class LogRepairs {
     const unasked = new Set<NodeId>();
     const absences: (OffsetRange & { readonly node: NodeId })[] = [];
     const unproven = new Set<NodeId>();
+    const straddling: { readonly node: NodeId; readonly at: number }[] = [];
     const donors = this.#options.peersOf(group).map((node): Donor => async (request) => {
       const response = unasked.has(node) ? null : await this.#ask(node, group, request);
       if (response === null) unasked.add(node);
       if (response?.kind === 'absent') absences.push({ ...request, node });
       if (response?.kind === 'missing' && response.hasUnproven === true) unproven.add(node);
       if (response?.kind === 'batches') this.totals.copiedBytes += response.bytes.length;
+      if (response?.kind === 'batches' && beginsBefore(response.bytes, request.base))
+        straddling.push({ node, at: request.base });
       return response;
     });
     const attempt = { log };
@@ -221,6 +227,7 @@ export class LogRepairs {
     this.#attempts.delete(attempt);
     const { holes, offer } = log.integrity;
     const lacking = new Set(absences.filter((range) => outside([range], holes).length === 0).map(({ node }) => node));
+    const unstorable = new Set(straddling.filter(({ at }) => isSplitAt(holes, at)).map(({ node }) => node));
     const error = repaired instanceof LogFailed ? repaired.message : null;
     return {
       holes,
@@ -228,6 +235,7 @@ export class LogRepairs {
       lacking: [...lacking],
       error,
       ...(repaired instanceof LogClosed && { wasClosed: true }),
+      ...(unstorable.size > 0 && { unstorable: [...unstorable] }),
       ...(unproven.size > 0 && { unproven: [...unproven] }),
       ...((unproven.size > 0 || log.integrity.hasUnproven) && { hasUnproven: true }),
       ...(offer.ranges.length + offer.foreignFiles.length > 0 && { offer }),
@@ -325,6 +333,15 @@ function outside<Range extends OffsetRange>(
   others: readonly OffsetRange[],
 ): readonly Range[] {
   return ranges.filter((range) => !others.some(({ base, end }) => base < range.end && range.base < end));
+}
+
+function beginsBefore(batches: Uint8Array, at: number): boolean {
+  return batches.length > 0 && readBatchHeader(batches).baseOffset < at;
+}
+
+/** Whether holes of two segments meet at that offset. */
+function isSplitAt(holes: readonly Hole[], at: number): boolean {
+  return holes.some(({ end, path }) => end === at && holes.some((next) => next.base === at && next.path !== path));
 }
 
 function fieldsOf(hole: Hole): Readonly<Record<string, string | number>> {

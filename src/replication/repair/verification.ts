@@ -24,8 +24,8 @@ export interface VerifiedReplica {
   damaged: readonly OffsetRange[];
   /** Set by `finish`. */
   remaining: Remaining | null;
-  /** Why it could not be checked. `isOlder`: its release has no such calls. */
-  failure: { readonly reason: string; readonly isOlder: boolean } | null;
+  /** Why it could not be checked. */
+  failure: { readonly reason: string } | null;
 }
 
 export interface DifferingRange extends OffsetRange {
@@ -147,7 +147,7 @@ export class Verification {
       replica.position = step.end;
       return step;
     }
-    replica.failure = { reason: `the log changed while offset ${range.base} was read`, isOlder: false };
+    replica.failure = { reason: `the log changed while offset ${range.base} was read` };
     return null;
   }
 
@@ -184,14 +184,13 @@ export class Verification {
     request: Request,
   ): Promise<Response | null> {
     const { node } = replica;
-    if (this.#silent.has(node)) replica.failure ??= { reason: `node ${node} is not responding`, isOlder: false };
+    if (this.#silent.has(node)) replica.failure ??= { reason: `node ${node} is not responding` };
     if (replica.failure !== null) return null;
     const result = await this.#rpc.call(node, method, request);
     if (result.kind === 'error') {
       if (result.code === 'timeout') this.#silent.add(node);
-      const isOlder = result.code === 'unsupported';
-      replica.failure = { reason: isOlder ? `node ${node} runs an older release` : result.message, isOlder };
-    } else if ('offline' in result.value) replica.failure = { reason: result.value.offline, isOlder: false };
+      replica.failure = { reason: result.message };
+    } else if ('offline' in result.value) replica.failure = { reason: result.value.offline };
     else return result.value;
     return null;
   }

@@ -1,4 +1,4 @@
-/** The calls with which one node verifies the replicas of a group on others. An older node answers `unsupported`. */
+/** The calls with which one node verifies the replicas of a group on others. */
 import type { GroupId, NodeId, Offset, Term } from '../../../raft/index.ts';
 import { isName, isWhole } from '../../../storage/index.ts';
 import type { OffsetRange, UnprovenOffer } from '../../../storage/index.ts';

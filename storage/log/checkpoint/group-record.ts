@@ -6,8 +6,8 @@
  */
 import { groupId, offset, term } from '../../../raft/index.ts';
 import type { GroupId, HardState, LogPosition, Offset, TermStart, Voter } from '../../../raft/index.ts';
-import { LISTS_FORMAT } from '../../batch-list/batch-list.ts';
 import type { ListSummary } from '../../batch-list/batch-list.ts';
+import { AGES_FORMAT, LISTS_FORMAT } from '../../formats.ts';
 import { isJsonObject, isListOf, isName, isVoter, isVoters, isWhole, readJson } from '../../json.ts';
 import type { FlushPolicy, LogFailure } from '../../replica-log.ts';
 import { termBefore } from '../../segment/batch-place.ts';
@@ -62,12 +62,6 @@ export interface Reached {
   /** From format 6: the checkpoint's records from here on were truncated or deleted since. Its log end if none were. */
   readonly truncatedTo?: Offset;
 }
-
-/** The first directory format with `reached`, `rebuildTo`, and rescued records outside the log's directory. */
-export const REBUILD_FORMAT = 5;
-
-/** The first directory format with `firstTimestamps`, `salts` and `leftovers`. */
-export const AGES_FORMAT = 5;
 
 export function reachedBy(facts: LogFacts): Reached {
   return { position: { end: facts.logEnd, term: termBefore(facts, facts.logEnd) }, hardState: facts.hardState };

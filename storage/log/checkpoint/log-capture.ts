@@ -31,7 +31,8 @@ export function captureOf(
   // If it went offline during the capture, the journal has later records of it. The next checkpoint records the failure.
   const failure = wasOffline || health.halted ? health.failure : null;
   const whole = last.failure === null ? last.rescued : last.whole;
-  if (health.halted) return { record: { ...last, failure, whole }, states: NO_STATES };
+  if (health.halted)
+    return { record: { ...last, failure, whole, lossy: last.lossy || record.lossy }, states: NO_STATES };
   if (segments === null) return null;
   return {
     record: { ...record, segments, failure, whole: failure !== null, rescued: false, reached: undefined },

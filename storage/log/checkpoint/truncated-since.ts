@@ -4,10 +4,10 @@
  */
 import { offset } from '../../../raft/index.ts';
 import type { LogPosition, Offset } from '../../../raft/index.ts';
-import { LISTS_FORMAT } from '../../batch-list/batch-list.ts';
+import { LISTS_FORMAT, REBUILD_FORMAT } from '../../formats.ts';
 import { termBefore } from '../../segment/batch-place.ts';
 import type { LogFacts } from '../log-state.ts';
-import { reachedBy, REBUILD_FORMAT } from './group-record.ts';
+import { reachedBy } from './group-record.ts';
 import type { GroupRecord } from './group-record.ts';
 
 /** What a failed log's record keeps of `facts`, which are newer than its checkpoint. */

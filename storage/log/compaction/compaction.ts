@@ -16,7 +16,7 @@ import { offset } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
 import { ListCursor } from '../../batch-list/list-cursor.ts';
 import { isHoleMark, readBatchHeader } from '../../batch/index.ts';
-import { DiskError } from '../../disk.ts';
+import { lacksSpace } from '../../disk.ts';
 import type { DiskFile } from '../../disk.ts';
 import { CompactionNeedsSpace } from '../../replica-log.ts';
 import type { AbortedRange, CompactionLimits, CompactionNeed, LogLife } from '../../replica-log.ts';
@@ -280,8 +280,9 @@ async function writeCleaned(
   const cleaned = set.newSegment(group[0].base, group.find(({ list }) => list === null) ?? group[0]);
   try {
     await fillCleaned(pass, group, cleaned, clean, take);
+    if (!group.some((segment) => segment.removed)) await set.ports.disk.syncDirectory(set.directory);
   } catch (error) {
-    if (!(error instanceof DiskError) || error.kind !== 'full') throw error;
+    if (!lacksSpace(error)) throw error;
     // What was written of it takes space that is wanted.
     await pass.log.whileOpen(() => removeRest(set, cleaned));
     const refusal = new CompactionNeedsSpace(error.message, { cause: error });
@@ -293,7 +294,6 @@ async function writeCleaned(
     return null;
   }
   cleaned.writtenAt = group.at(-1)?.writtenAt ?? null;
-  await set.ports.disk.syncDirectory(set.directory);
   // Its indexes are complete in memory: it was noted from its first byte.
   cleaned.indexedFrom = 0;
   return cleaned;

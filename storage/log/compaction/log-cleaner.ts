@@ -6,6 +6,7 @@
 import type { Offset } from '../../../raft/index.ts';
 import { syncFault } from '../../disk.ts';
 import type { Pending } from '../../disk.ts';
+import { AGES_FORMAT } from '../../formats.ts';
 import { InTurn } from '../../repair/in-turn.ts';
 import { CompactionNeedsSpace, CompactionStopped } from '../../replica-log.ts';
 import type { AbortedRange, CompactionLimits, CompactionNeed } from '../../replica-log.ts';
@@ -14,7 +15,6 @@ import { Scheduler } from '../../scheduler.ts';
 import { compact, isCovered, needOf } from './compaction.ts';
 import type { Compactable } from './compaction.ts';
 import type { FileMove, FileMoves } from './file-moves.ts';
-import { AGES_FORMAT } from '../checkpoint/group-record.ts';
 import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { haveExpired } from './leftovers.ts';
 import type { HostedLog, LogEnvironment } from '../log-environment.ts';
@@ -189,7 +189,7 @@ export class LogCleaner {
       if (error instanceof CompactionStopped || this.#ended) return 0;
       if (error instanceof CompactionNeedsSpace) throw error;
       // Files that were cut or removed under it are no damage; the next pass sees what is really there. A disk that is full while files
-      // take each other's place is a fault: nobody would try again.
+      // take each other's place blocks the log until it is reopened: nobody else would try again.
       if (cuts === log.cuts) await this.#hooks.onReadError(syncFault(error));
       return 0;
     }

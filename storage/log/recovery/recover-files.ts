@@ -31,6 +31,7 @@ import type { LogFacts } from '../log-state.ts';
 import { createIfMissing, extendOverHoles, surveyEnd } from './recover-holes.ts';
 import { recoverReferenced, referencedFiles } from './recover-referenced.ts';
 import type { RecoveryPlan } from './recovery-plan.ts';
+import { rewriteUnsynced } from './rewrite-unsynced.ts';
 
 export interface RecoveredFiles {
   readonly set: SegmentSet;
@@ -53,7 +54,8 @@ export async function recoverFiles(
   const entries = await listEntries(ports, directory, record);
   const bases = entries.flatMap((entry) => segmentBaseOf(entry.name) ?? []);
   const { keep, facts, referenced } = plan;
-  const withReferences = referenced === null ? [] : referencedFiles(bases, referenced, facts.logStart);
+  const withReferences =
+    referenced === null ? [] : await referencedFiles(ports, directory, bases, referenced, facts.logStart);
   const before = record.segments.filter((segment) => keep !== null && segment.base < keep);
   const kept = before.filter((segment) => isKept(segment, before, plan, plan.scan === null ? withReferences : bases));
   const set = new SegmentSet(ports, directory, shape, kept, plan.from);
@@ -76,8 +78,9 @@ export async function recoverFiles(
   if (plan.scan !== null && last?.lastBatch === last?.bytes && last?.largest != null)
     throw new DamageError(last.path, last.bytes, `the batch before offset ${keep} is damaged`);
   let fileBytes = last === undefined ? 0 : await recoverLast(set, last, plan, bases);
+  const strays = referenced === null ? [] : await recoverReferenced(set, toScan, referenced, facts);
+  for (const base of strays) await set.setAside(base);
   if (referenced !== null) {
-    await recoverReferenced(set, toScan, referenced, facts);
     last = set.segments.at(-1);
     fileBytes = last === undefined ? 0 : await ports.files.sizeOf(last.path);
   }
@@ -92,6 +95,8 @@ export async function recoverFiles(
     });
     return { set, facts };
   }
+  // A failed sync leaves pages that look written and are not.
+  if (record.rescued && record.lossy) await rewriteUnsynced(set, toScan);
   const scanned = await scan(set, plan, last, fileBytes, toScan, isWritten && plan.scan.limit === null);
   await set.trim(scanned.logStart);
   if (set.segments.length === 0) await set.reset(scanned.logEnd);
@@ -281,7 +286,7 @@ function incomplete(set: SegmentSet, torn: Segment | null, next: Offset): Damage
   if (torn !== null)
     return new DamageError(torn.path, torn.bytes, `the file ends at ${torn.end}, the next one begins at ${next}`);
   const path = `${set.directory}/${segmentFileName(set.end, 'log')}`;
-  return new DamageError(path, null, `the file is missing, the next one begins at ${next}`);
+  return new DamageError(path, null, `the file is missing, or the one that begins at ${next} does not belong here`);
 }
 
 /** Terms that were opened at or below `at`, before the batch there. */

@@ -10,6 +10,7 @@ import { misnamed } from '../../segment/batch-place.ts';
 import { DamageError } from '../../segment/damage.ts';
 import { FileWindow } from '../../segment/file-window.ts';
 import { headerAt } from '../../segment/header-search.ts';
+import type { IndexPorts } from '../../segment/segment-index.ts';
 import { segmentFileName } from '../../segment/segment-name.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
 import { walkBatches } from '../../segment/segment-walk.ts';
@@ -20,59 +21,91 @@ import { createIfMissing, extendOverHoles } from './recover-holes.ts';
 import type { Referenced } from './recovery-plan.ts';
 
 /** The files from the one that holds the log start up to the one that holds the last referenced batch. */
-export function referencedFiles(bases: readonly Offset[], { end }: Referenced, logStart: Offset): readonly Offset[] {
-  const first = bases.findLast((base) => base <= logStart) ?? 0;
-  return bases.filter((base) => base >= first && base < end);
+export async function referencedFiles(
+  ports: IndexPorts,
+  directory: string,
+  bases: readonly Offset[],
+  { end }: Referenced,
+  logStart: Offset,
+): Promise<readonly Offset[]> {
+  const below = bases.filter((base) => base <= logStart);
+  // A stray file must not hide the segment before it.
+  for (let base = below.at(-1); base !== undefined && below.length > 1; base = below.at(-1)) {
+    if (((await readHeader(ports, pathOf(directory, base), 0))?.base ?? -1) >= base) break;
+    below.pop();
+  }
+  return bases.filter((base) => base >= (below.at(-1) ?? 0) && base < end);
 }
 
 /**
- * Extends `set` to the end of the references, through its last segment and then the files `bases`. Rejects with
- * {@link DamageError} or the disk's error.
+ * Extends `set` to the end of the references, through its last segment and then the files `bases`. Resolves to those of them
+ * that are no segments of this log. Rejects with {@link DamageError} or the disk's error.
  */
 export async function recoverReferenced(
   set: SegmentSet,
   bases: readonly Offset[],
   referenced: Referenced,
   facts: LogFacts,
-): Promise<void> {
-  const lacksFirstFile = set.segments.length === 0 && (bases[0] ?? Infinity) > Math.max(set.end, facts.logStart);
+): Promise<readonly Offset[]> {
+  const strays = set.segments.length === 0 ? [] : bases.filter((base) => base < set.end);
+  const left = bases.slice(strays.length);
+  const lacksFirstFile = set.segments.length === 0 && (left[0] ?? Infinity) > Math.max(set.end, facts.logStart);
   // A file that is too short or may be another log's is not extended. The repair decides what of it is good.
-  const isBlocked = set.segments.at(-1)?.isDoubted === true && set.end < (bases[0] ?? referenced.end);
+  const isBlocked = set.segments.at(-1)?.isDoubted === true && set.end < (left[0] ?? referenced.end);
   if ((lacksFirstFile || isBlocked) && set.isRepairable()) {
     const segment = set.newSegment(set.end);
     await createIfMissing(set, segment);
     set.adopt(segment);
   }
-  const last = set.segments.at(-1);
-  if (last !== undefined) await extendTo(set, last, bases[0] ?? referenced.end, referenced, facts);
-  for (const [index, base] of bases.entries()) {
-    const follows = set.segments.length === 0 ? base <= Math.max(set.end, facts.logStart) : base === set.end;
-    if (!follows) throw base < set.end ? strayFile(set, base) : incomplete(set, base);
-    const segment = set.newSegment(base);
-    set.adopt(segment);
-    await extendTo(set, segment, bases[index + 1] ?? referenced.end, referenced, facts);
+  for (;;) {
+    const last = set.segments.at(-1);
+    if (last !== undefined) strays.push(...left.splice(0, await extendSegment(set, last, left, referenced, facts)));
+    const base = left.shift();
+    if (base === undefined) break;
+    const follows = last === undefined ? base <= Math.max(set.end, facts.logStart) : base === set.end;
+    if (!follows) throw incomplete(set, base);
+    set.adopt(set.newSegment(base));
   }
   if (set.end !== referenced.end) throw incomplete(set, referenced.end);
+  return strays;
 }
 
-/** In a repairable log, what the file lacks up to `end` becomes holes. The journal has their offsets and terms. */
-async function extendTo(
+/** Extends `segment` up to the next segment. Resolves to the number of stray files with which `following` begins. */
+async function extendSegment(
   set: SegmentSet,
   segment: Segment,
-  end: Offset,
+  following: readonly Offset[],
   referenced: Referenced,
   facts: LogFacts,
-): Promise<void> {
-  if (!set.isRepairable()) return extend(set, segment, referenced, facts);
+): Promise<number> {
+  if (!set.isRepairable()) {
+    await extend(set, segment, referenced, facts);
+    return following.filter((base) => base < segment.end).length;
+  }
   const start = segment.bytes;
   const accept = (header: BatchHeader): boolean => {
     if ((referenced.crcs.get(header.end) ?? header.crc) === header.crc) return true;
     throw new DamageError(segment.path, start, `batch ${header.base} is not the one that the journal refers to`);
   };
-  // Only damage is worth another scan of the journal.
-  if (segment.end < end)
-    await extendOverHoles(set, segment, end, facts, (header, hole) => hole === null && accept(header));
-  if (end < referenced.end && (await isStray(set, segment, end))) throw strayFile(set, end);
+  for (let strays = 0; ; strays += 1) {
+    const end = following[strays] ?? referenced.end;
+    if (segment.end < end)
+      await extendOverHoles(set, segment, end, facts, (header, hole) => hole === null && accept(header));
+    if (end < referenced.end && (await isStray(set, segment, end, referenced, facts))) continue;
+    await extendDamaged(set, segment, end, referenced, facts, accept);
+    return strays;
+  }
+}
+
+/** What the file lacks up to `end` becomes holes. The journal has their offsets and terms, and only damage is worth another scan of it. */
+async function extendDamaged(
+  set: SegmentSet,
+  segment: Segment,
+  end: Offset,
+  referenced: Referenced,
+  facts: LogFacts,
+  accept: (header: BatchHeader) => boolean,
+): Promise<void> {
   if (segment.end >= end) return;
   const anchors = await journaledBoundaries(set, segment, end, referenced);
   const damage = await extendOverHoles(set, segment, end, facts, accept, anchors);
@@ -119,32 +152,38 @@ async function extend(set: SegmentSet, segment: Segment, { end, crcs }: Referenc
   if (walked.kind === 'bad') throw new DamageError(segment.path, walked.position, walked.reason);
 }
 
-/** Whether the file named `base` is no segment of this log: the file of `previous` has that offset, and it begins with another. */
-async function isStray(set: SegmentSet, previous: Segment, base: Offset): Promise<boolean> {
+/** Whether the file named `base` is no segment of this log. `previous` has been extended over its intact batches below that offset. */
+async function isStray(
+  set: SegmentSet,
+  previous: Segment,
+  base: Offset,
+  referenced: Referenced,
+  facts: LogFacts,
+): Promise<boolean> {
+  // No segment begins inside a batch. As a hole on each side of the boundary, that batch could never be repaired.
+  if (previous.end < base && (await referenced.positions()).some((batch) => batch.base < base && base < batch.end))
+    return true;
   if (previous.isDoubted) return false;
-  const next = await readHeader(set, previous.path, previous.bytes);
-  if (next?.base !== previous.end || next.end <= base) return false;
-  const first = await readHeader(set, pathOf(set, base), 0);
-  return first !== null && first.base !== base;
+  const isOwn = (header: BatchHeader): boolean =>
+    (referenced.crcs.get(header.end) ?? header.crc) === header.crc && misnamed(header, facts) === null;
+  const next = await readHeader(set.ports, previous.path, previous.bytes);
+  if (next?.base !== previous.end || next.end <= base || !isOwn(next)) return false;
+  const first = await readHeader(set.ports, pathOf(set.directory, base), 0);
+  return first?.base !== base || !isOwn(first);
 }
 
-async function readHeader(set: SegmentSet, path: string, position: number): Promise<BatchHeader | null> {
-  const file = await FileWindow.open(set.ports, path);
+async function readHeader(ports: IndexPorts, path: string, position: number): Promise<BatchHeader | null> {
+  const file = await FileWindow.open(ports, path);
   return file.use(() => headerAt(file, position));
 }
 
-/** A rebuild moves the file that the error names to the quarantine, so it must not name the good one. */
-function strayFile(set: SegmentSet, base: Offset): DamageError {
-  return new DamageError(pathOf(set, base), 0, `offset ${base} belongs to the previous segment: move this file away`);
-}
-
-function pathOf(set: SegmentSet, base: Offset): string {
-  return `${set.directory}/${segmentFileName(base, 'log')}`;
+function pathOf(directory: string, base: Offset): string {
+  return `${directory}/${segmentFileName(base, 'log')}`;
 }
 
 function incomplete(set: SegmentSet, expected: Offset): DamageError {
   const reason = `offsets [${set.end}, ${expected}) are missing`;
   const last = set.segments.at(-1);
   if (last !== undefined) return new DamageError(last.path, last.bytes, reason);
-  return new DamageError(pathOf(set, set.end), null, reason);
+  return new DamageError(pathOf(set.directory, set.end), null, reason);
 }

@@ -34,7 +34,6 @@ class Rig {
   readonly failed: FailedReplicas;
   #image: MetadataImage = emptyImage();
   state: ReplicaState = { ...OPENING, stage: 'active' };
-  featureLevel = 4;
 
   constructor() {
     const replica = { group: GROUP, log: { logEnd: 7, lossy: false }, core: { log: { terms: [{ term: 4 }] } } };
@@ -103,7 +102,6 @@ class Rig {
     };
     this.#image = {
       ...emptyImage(),
-      featureLevel: this.featureLevel,
       topicsById: new Map([['id', { partitions: [record] }]]),
     } as unknown as MetadataImage;
     this.failed.onImage();
@@ -146,7 +144,6 @@ describe('a log that failed', () => {
   it.each<readonly [string, Partial<PartitionRecord>, string]>([
     ['while nobody leads', { leader: null }, 'flotilla partition recover'],
     ['when it is the only one', { replicas: [nodeId(1)], isr: [], leader: null }, 'it is the only replica'],
-    ['when its replicas vote, below level 5', { replication: 'quorum' }, 'move it to another node'],
   ])('is kept %s, and the operator is told once', (_, change, text) => {
     const rig = new Rig();
     rig.failed.onLogFailure(GROUP, DAMAGE);
@@ -213,7 +210,7 @@ describe('a log that could not be made', () => {
     const rig = new Rig();
     rig.apply({ replication: 'quorum', leader: nodeId(2) });
     unmade(rig);
-    expect([rig.reports, rig.reopenedAt]).toEqual([[], [1000]]);
+    expect([rig.reports, rig.reopenedAt]).toMatchObject([[{ log: { failed: true, lossy: false } }], [1000]]);
   });
 });
 
@@ -232,16 +229,13 @@ describe('a blocked replica', () => {
   });
 
   it.each([
-    [5, { leader: null }, false, 1],
-    [5, { leader: null }, true, 0],
-    [5, {}, false, 0],
-    [5, { replication: 'quorum' }, false, 1],
-    [5, { replication: 'quorum' }, true, 0],
-    [4, { leader: null }, false, 0],
-    [4, { leader: null, elr: [1] }, false, 1],
-  ])('at level %i, with %j and half rebuilt %s, reports its return %i times', (level, change, isIncomplete, count) => {
+    [{ leader: null }, false, 1],
+    [{ leader: null }, true, 0],
+    [{}, false, 0],
+    [{ replication: 'quorum' }, false, 1],
+    [{ replication: 'quorum' }, true, 0],
+  ])('with %j and half rebuilt %s, reports its return %i times', (change, isIncomplete, count) => {
     const rig = new Rig();
-    rig.featureLevel = level;
     rig.open(isIncomplete);
     rig.applyTakenOut(change);
     expect(rig.reports).toMatchObject(Array(count).fill({ log: { failed: false, lastTerm: 4, end: 7 } }));

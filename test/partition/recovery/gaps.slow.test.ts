@@ -34,8 +34,8 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
   const create = (stage: Stage) => stage.topic('t', { configs: { replication } });
   const follower = ({ cluster }: Stage) => (cluster.leader('t', 0) % 3) + 1;
 
-  it.each([4, 5])('repairs what it can and gives up the rest, at level %i', (level) =>
-    tell({ settings: [...UNCACHED.settings, `feature.level.initial=${level}`] }, async (stage) => {
+  it('repairs what it can and gives up the rest', () =>
+    tell(UNCACHED, async (stage) => {
       await create(stage);
       const producer = new Producer(clientOf(stage), { idempotent: true });
       const at = await write(stage, 'abcdef', producer);
@@ -50,8 +50,7 @@ describe.each(['isr', 'quorum'])('with %s replication', (replication) => {
       expect(producers.state.describe()).toMatchObject([{ producerEpoch: 0, lastSequence: expect.any(Number) }]);
       expect(await values(stage)).toBe('acdeg');
       await expectSameBatches(stage);
-    }),
-  );
+    }));
 
   it.each([
     ['has the records', 'abcd', ''],

@@ -121,13 +121,6 @@ it('a queue delivers new messages at the offsets of those that it has lost', () 
     expect(bodies.filter(Boolean)).toEqual(['kept', 'new 2', 'new 1']);
   }));
 
-it('needs feature level 6', () =>
-  tell({ ...CLUSTER, settings: ['feature.level.initial=5'] }, async (stage) => {
-    await filled(stage, [2]);
-    await wipe(stage.cluster, 2);
-    expect(await elect(stage.cluster, null)).toContain('flotilla cluster upgrade');
-  }));
-
 /** Nodes 2 and 3 commit records that node 4 lacks, and are then given up. */
 async function loseMajority(stage, lose) {
   const { cluster } = stage;

@@ -17,8 +17,8 @@ async function write(stage: Stage): Promise<void> {
 const untilLed = ({ cluster }: Stage): Promise<number> =>
   cluster.until(() => cluster.leader('t', 0) !== null, BOUNDS.leaders, 'a leader');
 
-describe.each([4, 5])('at level %i', (level) => {
-  const settings = [`feature.level.initial=${level}`, 'election.compare.wait.ms=30000'];
+describe('a quorum partition with an offline voter', () => {
+  const settings = ['election.compare.wait.ms=30000'];
   const story = (plot: (stage: Stage) => Promise<void>) =>
     tell({ nodes: 4, voters: 1, settings }, async (stage) => {
       await stage.topic('t', { assignments: [[4, 2, 3]], configs: { replication: 'quorum' } });

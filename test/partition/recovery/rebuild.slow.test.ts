@@ -14,7 +14,6 @@ import {
 import { tell } from '../../rigs/story.ts';
 
 const CLUSTER = { ...SMALL, nodes: 4, voters: 1 };
-const atLevel = (level: number) => ({ ...CLUSTER, settings: [...CLUSTER.settings, `feature.level.initial=${level}`] });
 
 /** Restarts the node without its log directory, and keeps the leader's messages from it. */
 async function halfRebuild(stage: Stage, node: number): Promise<void> {
@@ -32,13 +31,8 @@ async function halfRebuild(stage: Stage, node: number): Promise<void> {
   if (cluster.image().featureLevel >= 5) expect(stages(stage)).toContain('rebuilding');
 }
 
-it.each([
-  ['always', 5],
-  ['os', 5],
-  ['always', 4],
-  ['os', 4],
-])('a half-rebuilt replica is not elected after a restart (flush=%s, level %i)', (flush, level) =>
-  tell(atLevel(level), async (stage) => {
+it.each(['always', 'os'])('a half-rebuilt replica is not elected after a restart (flush=%s)', (flush) =>
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     await stage.topic('t', { assignments: [[2, 3]], configs: { flush, 'unclean.leader.election.enable': 'true' } });
     await fill(stage);
@@ -66,16 +60,15 @@ async function rebuildAndLead(stage: Stage): Promise<void> {
   await cluster.until(() => cluster.leader('t', 0) === 3, 5000, 'it leads');
 }
 
-it.each([4, 5])('a rebuilt replica that crashes right after it joined the ISR stays eligible (level %i)', (level) =>
-  tell(atLevel(level), async (stage) => {
+it('a rebuilt replica that crashes right after it joined the ISR stays eligible', () =>
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     await rebuildAndLead(stage);
     cluster.kill(3);
     cluster.startDead();
     await untilActive(stage);
     await stage.end();
-  }),
-);
+  }));
 
 it('a half-rebuilt voter keeps its term, and elects nobody who lacks what it acknowledged', () =>
   tell({ ...CLUSTER, settings: [...SMALL.settings, 'election.compare.wait.ms=100'] }, async (stage) => {
@@ -136,8 +129,8 @@ it.each(['isr', 'quorum'])(
     }),
 );
 
-it.each([4, 5])('an operator can make a half-rebuilt replica lead (level %i)', (level) =>
-  tell(atLevel(level), async (stage) => {
+it('an operator can make a half-rebuilt replica lead', () =>
+  tell(CLUSTER, async (stage) => {
     const { cluster } = stage;
     await stage.topic('t', { assignments: [[2, 3]] });
     await fill(stage);
@@ -146,8 +139,7 @@ it.each([4, 5])('an operator can make a half-rebuilt replica lead (level %i)', (
     await cluster.run(4000);
     const outcome = await cluster.wait(cluster.node(3).node.losses.accept('t', 0));
     expect([outcome, stages(stage)]).toMatchObject([{ accepted: { leader: 3, unasked: [2] } }, ['down', 'active']]);
-  }),
-);
+  }));
 
 it.each(['isr', 'quorum'])('a finished %s rebuild leaves nothing in the quarantine', (replication) =>
   tell(CLUSTER, async (stage) => {

@@ -73,8 +73,8 @@ describe('a node that was rolled back', () => {
     });
   });
 
-  it.each([3, 4])('reuses no id at level %i, even if the first controller dies before it decides', async (level) => {
-    await tell({ settings: ['election.compare.wait.ms=1000', `feature.level.initial=${level}`] }, async (stage) => {
+  it('reuses no id, even if the first controller dies before it decides', async () => {
+    await tell({ settings: ['election.compare.wait.ms=1000'] }, async (stage) => {
       const { cluster } = stage;
       await stage.topic('fan', { partitions: 1, configs: { 'queue.mode': 'subscriptions' } });
       await rollBack(stage, true);
@@ -92,7 +92,7 @@ describe('a node that was rolled back', () => {
       expect(image?.schemas.nextId).toBe(10_001);
       expect(image?.topicsByName.get('fan')?.subscriptions).toEqual({ version: 1_000_001, byGroup: new Map() });
       expect(cluster.record('isr', 0)?.leaderTerm).toBeGreaterThan(1000);
-      expect(image?.uncomparedElections).toBe(level === 4 ? 1 : 0);
+      expect(image?.uncomparedElections).toBe(1);
     });
   });
 

@@ -1,10 +1,12 @@
 /** The background scrub and `partition verify` find damage that nobody reads. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { FLOOR_LEVEL } from '../../../src/platform/feature-level/index.ts';
+import { DiskStore } from '../../../storage/data/disk-store.ts';
 import { clusterStatus, describePartition } from '../../../src/cli/commands/cluster.ts';
 import { verifyPartitions } from '../../../src/cli/commands/partition-verify.ts';
 import { readHistoryFile, writeHistoryFile } from '../../../storage/index.ts';
 import { electUncleanly, SMALL } from '../../rigs/damage.ts';
-import { commandLine, flip, isIntact, listAsWritten, logBytes, makeOlder, write } from './scrub-rig.ts';
+import { commandLine, flip, isIntact, listAsWritten, logBytes, write } from './scrub-rig.ts';
 import { tell } from '../../rigs/story.ts';
 import { serveApi } from '../../rigs/http-api-rig.ts';
 
@@ -42,8 +44,13 @@ function alone(settings, records, plot) {
 }
 
 describe('the scrub', () => {
-  it('repairs older segments and then lists them, from level 6', () =>
-    tell({ settings: [...OFTEN.settings, 'feature.level.initial=5'] }, async (stage) => {
+  it('repairs the segments of format 5, and then lists them', () => {
+    const { setFeatureLevel } = DiskStore.prototype;
+    const oldFormat = vi.spyOn(DiskStore.prototype, 'setFeatureLevel').mockImplementation(function () {
+      return setFeatureLevel.call(this, 5);
+    });
+    onTestFinished(() => oldFormat.mockRestore());
+    return tell(OFTEN, async (stage) => {
       const { cluster } = stage;
       const nodesWith = (pattern) => [1, 2, 3].filter((node) => pathOf(stage, pattern, node) !== undefined);
       await stage.topic('t', ON_ALL);
@@ -51,13 +58,15 @@ describe('the scrub', () => {
       await cluster.run(3000);
       expect([nodesWith(/t-0.*checksums$/), nodesWith(/batches$/)]).toEqual([[1, 2, 3], []]);
       flip(stage, 2, 2);
-      await cluster.wait(stage.admin.raiseFeatureLevel(6));
+      oldFormat.mockRestore();
+      for (const { store } of cluster.nodes()) await cluster.wait(store.setFeatureLevel(FLOOR_LEVEL));
       await cluster.until(() => nodesWith(/checksums$/).length === 0, 20_000, 'the lists');
       expect([nodesWith(/t-0.*batches$/), isIntact(stage, 2, 2)]).toEqual([[1, 2, 3], true]);
       cluster.machine(3).disk.flipBit(pathOf(stage, /t-0.*batches$/, 3), 0);
       const { damaged } = await commandLine(stage).run(verifyPartitions, 't', 0, {});
       expect(damaged).toMatchObject([{ node: 3, repaired: true }]);
-    }));
+    });
+  });
 
   it.each(['isr', 'quorum'])('repairs a different batch on each %s replica', (replication) =>
     tell(OFTEN, async (stage) => {
@@ -276,12 +285,11 @@ describe('partition verify', () => {
   it('names the replicas that it could not check', () =>
     tell({ voters: 1 }, async (stage) => {
       await stage.topic('t', ON_ALL);
-      makeOlder(stage, 2);
       stage.cluster.kill(3);
       await stage.cluster.run(500);
       expect(await commandLine(stage).run(verifyPartitions, 't', 0, {})).toMatchObject({
         code: 10,
-        unchecked: [{ reason: 'node 2 runs an older release' }, { reason: 'node 3 is not connected' }],
+        unchecked: [{ reason: 'node 3 is not connected' }],
       });
     }));
 
