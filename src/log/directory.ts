@@ -3,7 +3,7 @@ import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { listData, openStore } from '../../storage/index.ts';
 import type { Store, StoreRefusal } from '../../storage/index.ts';
-import { FeatureLevel } from '../platform/feature-level/index.ts';
+import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
 import type { LogPorts, Settings, Sizes } from './contract.ts';
 import { damagedError, LogError, storageError } from './errors.ts';
 
@@ -79,9 +79,8 @@ export async function openStoreIn(
   if ('kind' in store && store.kind === 'foreign' && store.key === 'node' && id === null)
     return await openStoreIn(ports, { directory, id: nodeId(Number(store.found)) }, sizes, fatal);
   if ('kind' in store) throw refusalError(store, directory);
-  // A new directory gets batch lists. A used one keeps its format, so that its earlier release can still open it.
-  const isNew = store.identity.formatVersion < FeatureLevel.V3 && store.groups.length === 0;
-  await store.setFeatureLevel(isNew ? FeatureLevel.V6 : FeatureLevel.V3);
+  // An embedded log has no level to raise, so it writes what the last release reads.
+  await store.setFeatureLevel(FLOOR_LEVEL);
   return store;
 }
 

@@ -4,7 +4,6 @@
  * Embedded logs send no hole marks, so members with and without batch lists work together.
  */
 import type { GroupId } from '../../raft/index.ts';
-import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
 import { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import type { Host, Settings } from './contract.ts';
 import { storePath } from './directory.ts';
@@ -19,7 +18,7 @@ function serving(groups: Groups, id: GroupId): ReplicatedGroup | undefined {
   return group?.isServing === true ? group : undefined;
 }
 
-export function makeRepairs({ rpc, ports, transport }: Host, groups: Groups): LogRepairs {
+export function makeRepairs({ rpc, ports }: Host, groups: Groups): LogRepairs {
   rpc.streams.serve(SNAPSHOT_CHUNK, async (request) => {
     const value = (await serving(groups, groupIdOf(request.name))?.repair.chunk(request)) ?? 'later';
     return { kind: 'ok', value } as const;
@@ -31,9 +30,7 @@ export function makeRepairs({ rpc, ports, transport }: Host, groups: Groups): Lo
     logOf: (id) => serving(groups, id)?.replica.log ?? null,
     peersOf: (id) => groups.get(id)?.repair.donors() ?? [],
     // Another group's log of the same name can have the same offsets and terms.
-    mayAsk: (node, id) =>
-      groups.get(id)?.members.isLinked(node) === true &&
-      (transport.status(node)?.identity?.software.maxLevel ?? 0) >= FLOOR_LEVEL,
+    mayAsk: (node, id) => groups.get(id)?.members.isLinked(node) === true,
     unprovenAdvice: 'restore a backup, unless a snapshot or a trim covers them',
     onUnfilled: (id, outcome) =>
       groups

@@ -12,7 +12,11 @@ const error = (check, node, message = 'failed') => ({
   severity: 'error',
   fix: 'set advertised.host',
 });
-const findings = [error('addresses', 2), error('peers', 1, 'no connection to node 2 at b:1'), error('fsync', 1)];
+const findings = [
+  error('addresses', 2),
+  { ...error('peers', 1, 'no connection to node 2 at b:1'), peer: 2 },
+  error('fsync', 1),
+];
 
 function causeOf({ missing = [2], unreachable = [2], local = null }) {
   const brokers = cannedStatus.brokers.map((broker) => ({ ...broker, fenced: false }));
@@ -31,13 +35,12 @@ it.each([
   expect(causeOf(seen)).toEqual([expect.stringMatching(cause), consequences]);
 });
 
-it("takes a finding's peer from its field, and from its text only if it has none", () => {
+it("takes a finding's peer from its field, not from its text", () => {
   const status = { node: 1, brokers: cannedStatus.brokers, voterContact: { missing: [2] } };
   const reworded = { ...error('peers', 1, 'link down'), peer: 2 };
   const other = { ...error('peers', 1, 'no route to node 2 or beyond'), peer: 3 };
-  const released = error('peers', 1, 'no connection to node 2 at b:1');
-  const { consequences } = diagnose({ status, unreachable: [], local: null }, [reworded, other, released]);
-  expect(consequences).toEqual([reworded, released]);
+  const { consequences } = diagnose({ status, unreachable: [], local: null }, [reworded, other]);
+  expect(consequences).toEqual([reworded]);
 });
 
 it('leads with the cause, and lists passed checks only where there is room', () => {

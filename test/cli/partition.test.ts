@@ -190,7 +190,7 @@ describe('partition recover', () => {
       const foreignFiles = [{ node: 1, path: '/data/0.log' }];
       if (path.endsWith('assess-loss'))
         return { ...loss, lost: { from: 2, to: 5 }, mayRestore: true, unproven, foreignFiles };
-      throw new CliError(65, 'node 3 leads it: there is no loss to accept');
+      throw new CliError(65, 'node 3 leads it: there is no loss to accept', '', { cause: { reason: 'no-loss' } });
     };
     await recoverPartition(context, 'orders', 0, yes);
     expect(JSON.parse(output())).toMatchObject({ lost: { from: 9, to: 9 }, gaps: [], unconfirmed: { from: 2, to: 5 } });
@@ -205,7 +205,8 @@ describe('partition recover', () => {
 
   it('is refused while a leader has lost nothing', async () => {
     const { context } = rig({ leader: 3, failed: [2] });
-    context.access.post = () => Promise.reject(new CliError(65, 'there is no loss to accept'));
+    context.access.post = () =>
+      Promise.reject(new CliError(65, 'there is no loss to accept', '', { cause: { reason: 'no-loss' } }));
     const refusal = { exitCode: 65, message: 'node 3 leads orders-0: no recovery is needed' };
     await expect(recoverPartition(context, 'orders', 0, yes)).rejects.toMatchObject(refusal);
   });

@@ -25,32 +25,35 @@ it('accepts the largest token on every port', async () => {
     .sign(pairs[1].privateKey);
   expect(TOKEN_BYTES_MAX - token.length).toBeLessThan(20);
   const settings = { 'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(file).href };
-  await withCluster({ nodes: 1, secure: true, protocols: 'all,schema-registry', settings }, async (cluster) => {
-    const [node] = cluster.nodes;
-    const ca = readFileSync(cluster.security.caFile, 'utf8');
-    const at = (address: string) => ({ host: '127.0.0.1', port: Number(address.split(':').at(-1)), ca });
+  await withCluster(
+    { nodes: 1, secure: true, protocols: 'amqp,stomp,schema-registry,rabbitmq-management', settings },
+    async (cluster) => {
+      const [node] = cluster.nodes;
+      const ca = readFileSync(cluster.security.caFile, 'utf8');
+      const at = (address: string) => ({ host: '127.0.0.1', port: Number(address.split(':').at(-1)), ca });
 
-    const sasl = { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token }) } as const;
-    const admin = new Kafka({ brokers: [node.kafka], ssl: { ca }, sasl, logLevel: 0 }).admin();
-    await admin.connect();
-    await admin.disconnect();
+      const sasl = { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token }) } as const;
+      const admin = new Kafka({ brokers: [node.kafka], ssl: { ca }, sasl, logLevel: 0 }).admin();
+      await admin.connect();
+      await admin.disconnect();
 
-    for (const [address, path] of [
-      [node.admin, '/v1/status'],
-      [node.schemaRegistry, '/subjects'],
-      [node.management, '/api/whoami'],
-    ]) {
-      const request = get({ ...at(address), path, headers: { authorization: `Bearer ${token}` } });
-      const [response] = await once(request, 'response');
-      expect(response.resume().statusCode, path).toBe(200);
-    }
+      for (const [address, path] of [
+        [node.admin, '/v1/status'],
+        [node.schemaRegistry, '/subjects'],
+        [node.management, '/api/whoami'],
+      ]) {
+        const request = get({ ...at(address), path, headers: { authorization: `Bearer ${token}` } });
+        const [response] = await once(request, 'response');
+        expect(response.resume().statusCode, path).toBe(200);
+      }
 
-    const credentials = amqp.credentials.plain('', token);
-    await (await amqp.connect(`amqps://127.0.0.1:${at(node.amqp).port}`, { ca, credentials })).close();
+      const credentials = amqp.credentials.plain('', token);
+      await (await amqp.connect(`amqps://127.0.0.1:${at(node.amqp).port}`, { ca, credentials })).close();
 
-    const stomp = connectTls(at(node.stomp));
-    stomp.write(`CONNECT\naccept-version:1.2\nhost:/\npasscode:${token}\n\n\0`);
-    expect(String(await once(stomp, 'data'))).toMatch(/^CONNECTED/);
-    stomp.destroy();
-  });
+      const stomp = connectTls(at(node.stomp));
+      stomp.write(`CONNECT\naccept-version:1.2\nhost:/\npasscode:${token}\n\n\0`);
+      expect(String(await once(stomp, 'data'))).toMatch(/^CONNECTED/);
+      stomp.destroy();
+    },
+  );
 });

@@ -1,11 +1,10 @@
 /** Embedded logs heal damaged segments, and say so when they cannot. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { overwriteAtRest, removeAtRest } from '../../chaos/sim/index.ts';
 import { recoverLogOn } from '../../src/log/backup/index.ts';
 import { openLogOn } from '../../src/log/open-log.ts';
 import type { Log } from '../../src/log/open-log.ts';
 import { crc32c } from '../../storage/batch/index.ts';
-import { DiskStore } from '../../storage/data/disk-store.ts';
 import { scanSegmentBytes } from '../../storage/segment/batch-scan.ts';
 import { at, bytes, contents, rejection, SimNodes, SMALL_SIZES, text } from './harness.ts';
 import { SimMachines } from './machine/sim-machines.ts';
@@ -50,20 +49,13 @@ describe('a log', () => {
     }
   });
 
-  it('replaces a batch of another log that fits exactly, beside members without batch lists', async () => {
+  it('replaces a batch of another log that fits exactly', async () => {
     const nodes = new SimNodes('repair', 3, SIZES);
-    // As release 0.6.0 creates them.
-    const { setFeatureLevel } = DiskStore.prototype;
-    const released = vi.spyOn(DiskStore.prototype, 'setFeatureLevel').mockImplementation(function () {
-      return setFeatureLevel.call(this, 3);
-    });
-    for (const id of [2, 3]) await nodes.run((await nodes.open(id)).close());
-    released.mockRestore();
     const logs: Log[] = await nodes.openAll({ scrubIntervalMs: 10_000 });
     for (const entry of ENTRIES) await nodes.run(logs[0].append(bytes(entry)));
     await nodes.world.runFor(CHECKPOINT_MS);
     const filesOf = (id: number) => nodes.machine(id).disk.paths();
-    expect(nodes.ids.filter((id) => filesOf(id).some((path) => path.endsWith('.batches')))).toEqual([1]);
+    expect(nodes.ids.filter((id) => filesOf(id).some((path) => path.endsWith('.batches')))).toEqual([1, 2, 3]);
     const { disk } = nodes.machine(1);
     const path = filesOf(1).find((each) => each.endsWith('.log') && each.includes('log-default'));
     const file = Buffer.from(disk.cachedBytes(path));

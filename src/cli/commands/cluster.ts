@@ -90,7 +90,7 @@ async function seenStatus(access: ClusterAccess): Promise<SeenStatus> {
     verdict,
     reasons,
     ...(warnings.length > 0 && { warnings }),
-    ...(status.health !== undefined && { health }),
+    health,
   };
 }
 
@@ -126,7 +126,7 @@ export function statusTable(status: SeenStatus, isStale = false, isWide = false)
   ];
   const rows = status.brokers.map((broker) => [
     broker.node,
-    ...ifWorkers(broker.machine ?? broker.node),
+    ...ifWorkers(broker.machine),
     broker.roles.join(','),
     brokerState(broker),
     broker.kafka,
@@ -148,9 +148,7 @@ export function statusTable(status: SeenStatus, isStale = false, isWide = false)
     ['below min.insync', namesText(status.underMinIsr, isStale)],
     ['leaderless', namesText(status.leaderless, isStale)],
     ['unclean elections', status.uncleanElections],
-    ...((status.uncomparedElections ?? 0) > 0
-      ? [['uncompared elections', status.uncomparedElections ?? 0] as const]
-      : []),
+    ...(status.uncomparedElections > 0 ? [['uncompared elections', status.uncomparedElections] as const] : []),
     ...toleranceFacts(status),
     ...status.brokers.flatMap((broker) => describeSkew(broker) ?? []).map((line) => ['clock skew', line] as const),
     ...status.brokers.flatMap(quarantineLines).map((line) => ['quarantined', line] as const),
@@ -167,7 +165,7 @@ export function statusTable(status: SeenStatus, isStale = false, isWide = false)
 }
 
 async function statusShown({ majority }: ClusterAccess, status: SeenStatus, isWide = false): Promise<Shown> {
-  const isStale = terminalWidth() !== null && (status.health?.state === 'unknown' || (await majority.isLost()));
+  const isStale = terminalWidth() !== null && (status.health.state === 'unknown' || (await majority.isLost()));
   return { value: status, items: status.brokers, table: () => statusTable(status, isStale, isWide) };
 }
 
@@ -233,7 +231,7 @@ function partitionTable(view: PartitionView, replicas: readonly PartitionView[])
       ? []
       : ([
           ['high watermark', local.highWatermark],
-          ['last stable offset', local.lastStableOffset ?? null],
+          ['last stable offset', local.lastStableOffset],
           [
             'log',
             `${local.logStart} to ${local.logEnd}, durable to ${local.durableEnd}, ${bytesText(local.bytes)}, flush=${local.flush}`,

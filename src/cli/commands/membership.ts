@@ -11,13 +11,11 @@ import { counted, facts, listing } from '../output.ts';
 const POLL_MS = 250;
 
 export function hasWorkers({ brokers }: ClusterStatusView): boolean {
-  return brokers.some(({ node, machine = node }) => machine !== node);
+  return brokers.some(({ node, machine }) => machine !== node);
 }
 
 export function toleranceFacts(status: ClusterStatusView): readonly (readonly [string, string])[] {
-  const { membership } = status;
-  if (membership === undefined) return [];
-  const { toleratedFailures, limitedBy } = membership;
+  const { toleratedFailures, limitedBy } = status.membership;
   const limit = limitedBy === null ? '' : ` (limited by ${limitedBy.topic}-${limitedBy.partition})`;
   return [
     ['survives', `${counted(toleratedFailures, `more ${hasWorkers(status) ? 'machine' : 'node'} failure`)}${limit}`],
@@ -51,9 +49,9 @@ export async function unregisterFenced({ access, timeoutMs }: CliContext, node: 
 export function warnOfRemoval(context: CliContext, status: ClusterStatusView, nodes: readonly number[]): void {
   const removed = status.brokers.find(({ node }) => nodes.includes(node));
   if (removed === undefined) return;
-  const workers = status.brokers.filter(({ node, machine = node }) => machine === (removed.machine ?? removed.node));
+  const workers = status.brokers.filter(({ machine }) => machine === removed.machine);
   if (!workers.every(({ node }) => nodes.includes(node))) return;
-  const member = status.membership?.nodes.find(({ node }) => node === removed.node);
+  const member = status.membership.nodes.find(({ node }) => node === removed.node);
   for (const line of member?.removalWarnings ?? []) context.note(`warning: ${line}`);
 }
 
@@ -124,7 +122,7 @@ export async function replaceNode(
 
 /** Returns the id of the node's current data directory. */
 function requireReplaceable({ membership, controller }: ClusterStatusView, node: number): string {
-  const member = membership?.nodes.find((each) => each.node === node);
+  const member = membership.nodes.find((each) => each.node === node);
   if (member === undefined)
     throw new CliError(EXIT.data, `node ${node} is not registered`, 'see `flotilla cluster status`');
   const reason = controller === null ? 'there is no controller' : member.irreplaceable;
@@ -140,8 +138,8 @@ function requireReplaceable({ membership, controller }: ClusterStatusView, node:
 }
 
 function remainingStep({ membership, brokers }: ClusterStatusView, node: number, oldDirectory: string): string | null {
-  const member = membership?.nodes.find((each) => each.node === node);
-  if (membership === undefined || member === undefined || member.directory === oldDirectory) {
+  const member = membership.nodes.find((each) => each.node === node);
+  if (member === undefined || member.directory === oldDirectory) {
     const reason = member?.irreplaceable ?? null;
     return reason === null ? 'waiting for the new node to register' : `keep the old data for now: ${reason}`;
   }

@@ -16,7 +16,7 @@ export async function forgetUnregistered(dataDir: string, note: (line: string) =
   const status = (await askNodes<ClusterStatusView>(found, '/v1/status'))
     .toSorted((left, right) => right.metadataTerm - left.metadataTerm)
     .find(({ node, controller, clusterId }) => node === controller && clusterId === cluster.clusterId);
-  if (status === undefined || status.health?.state === 'unknown') return;
+  if (status === undefined || status.health.state === 'unknown') return;
   const ids = stopped
     .map(({ id }) => id)
     .filter((id) => !status.brokers.some(({ node, machine }) => node === id || machine === id));

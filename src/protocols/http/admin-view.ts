@@ -53,16 +53,16 @@ export interface BrokerStatus {
   /** `host:port` of the admin server. */
   readonly admin: string;
   readonly rack: string | null;
-  /** The node id of the first worker of its machine. Absent in responses of older releases. */
-  readonly machine?: number;
+  /** The node id of the first worker of its machine. */
+  readonly machine: number;
   /** Version and supported feature levels at its last handshake with the answering node; null if there was none. */
   readonly software: Software | null;
   /** Identity of the life of its process, as text. */
   readonly incarnation: string;
   /** Records of the metadata log that it has not acknowledged to the answering node; null unless that is the controller. */
   readonly metadataLag: number | null;
-  /** Its machine's clock minus the cluster time; null if unknown. Absent in responses of older releases. */
-  readonly clockSkewMs?: number | null;
+  /** Its machine's clock minus the cluster time; null if unknown. */
+  readonly clockSkewMs: number | null;
   /** Partitions that it leads, and replicas that it holds, by assignment. */
   readonly leaders: number;
   readonly replicas: number;
@@ -113,13 +113,12 @@ export interface ClusterStatusView {
   readonly leaderless: BoundedList<PartitionName>;
   /** Elections that accepted possible loss, over the life of the cluster. */
   readonly uncleanElections: number;
-  /** Elections without a full comparison of logs. Absent in responses of older releases. */
-  readonly uncomparedElections?: number;
-  /** Absent in responses of release 0.1. */
-  readonly membership?: MembershipView;
+  /** Elections without a full comparison of logs. */
+  readonly uncomparedElections: number;
+  readonly membership: MembershipView;
   /** Present in the controller's response while moves wait for a verification or a repair. */
   readonly waitingMoves?: BoundedList<WaitingMove>;
-  /** Absent in a past status, and in responses of older releases. */
+  /** Absent in a past status, and while the node has no metadata replica. */
   readonly voterContact?: VoterContact;
   /**
    * Present while settings differ between nodes, or a replaced node calls. They do not change the verdict, which
@@ -129,8 +128,8 @@ export interface ClusterStatusView {
   readonly verdict: Verdict;
   /** Sentences; empty when healthy. */
   readonly reasons: readonly string[];
-  /** The same, or `unknown` if the node's metadata may be out of date. Absent in responses of older releases. */
-  readonly health?: Health;
+  /** The same, or `unknown` if the node's metadata may be out of date. */
+  readonly health: Health;
 }
 
 export interface QuorumMember {
@@ -175,7 +174,7 @@ export interface LinkView {
   readonly isFull: boolean;
 }
 
-/** The metadata group as the answering node knows it; whole only from the leader. */
+/** The metadata group as the answering node knows it; whole only from the leader. The optional fields are absent while its role is `idle`. */
 export interface QuorumView {
   readonly node: number;
   readonly role: string;
@@ -184,19 +183,17 @@ export interface QuorumView {
   readonly highWatermark: number;
   readonly logStart: number;
   readonly endOffset: number;
-  /** Its vote in this term. Absent in responses of older releases. */
+  /** Its vote in this term. */
   readonly votedFor?: number | null;
   /** Why the answering node can write nothing, such as a full disk; null: it can. */
   readonly failure: string | null;
-  /** Set while queues that the answering node leads refuse sends for lack of disk space. Absent in responses of older releases. */
+  /** Set while queues that the answering node leads refuse sends for lack of disk space. */
   readonly refusedSends?: string | null;
   /** The work that this node puts off for lack of disk space. */
   readonly waitingForSpace?: string | null;
-  /** Data that the answering node has set aside. Absent in responses of older releases. */
+  /** Data that the answering node has set aside. */
   readonly quarantine?: BoundedList<QuarantineEntry>;
-  /** Absent in responses of older releases. */
   readonly integrity?: IntegrityView;
-  /** Absent in responses of older releases. */
   readonly links?: readonly LinkView[];
   /** Sentences about the callers that it has lately refused, because another data directory has their node id. */
   readonly refusedPeers?: readonly string[];
@@ -217,7 +214,6 @@ export interface ReplicaStatus {
   readonly inflight: number;
   readonly lastContactMs: number | null;
   readonly lastCaughtUpMs: number | null;
-  /** Older releases report null for quorum partitions. */
   readonly inIsr: boolean | null;
   /**
    * Why it is not in the ISR, or about to leave it, as one word: `lagging`, `disconnected`, `below-high-watermark` …;
@@ -249,7 +245,7 @@ export interface PartitionView {
   readonly unclean: boolean;
   /** Of the answering node's replica; null without one. */
   readonly local: LocalReplica | null;
-  /** Of the answering node's replica. Absent in responses of older releases. */
+  /** Of the answering node's replica. */
   readonly integrity?: Pick<IntegrityView, 'damaged' | 'mismatches'>;
   /** The leader's view of each replica; empty from others. */
   readonly progress: readonly ReplicaStatus[];
@@ -257,10 +253,10 @@ export interface PartitionView {
 
 /** The log of a replica on the answering node. */
 export interface LocalReplica {
-  /** The replica's own term, which can differ from that in the metadata. Absent in responses of older releases. */
-  readonly term?: number;
-  /** Null while producer state is loading. Absent in responses of older releases. */
-  readonly lastStableOffset?: number | null;
+  /** The replica's own term, which can differ from that in the metadata. */
+  readonly term: number;
+  /** Null while producer state is loading. */
+  readonly lastStableOffset: number | null;
   readonly highWatermark: number;
   readonly logStart: number;
   readonly logEnd: number;
@@ -283,8 +279,8 @@ export interface TopicView {
   readonly internal: boolean;
   readonly partitions: number;
   readonly replicationFactor: number;
-  /** Nobody chose the replication factor, so it follows the size of the cluster. Older nodes omit it. */
-  readonly defaultReplicas?: boolean;
+  /** Nobody chose the replication factor, so it follows the size of the cluster. */
+  readonly defaultReplicas: boolean;
   readonly replication: 'isr' | 'quorum';
   readonly configs: Readonly<Record<string, string>>;
 }
@@ -292,8 +288,8 @@ export interface TopicView {
 /** One replica that the answering node holds, short. */
 export interface HostedReplica extends PartitionName {
   readonly role: string;
-  /** See docs/internals/replica-stages.md. Older nodes omit it. */
-  readonly stage?: string;
+  /** See docs/internals/replica-stages.md. */
+  readonly stage: string;
   readonly term: number;
   readonly highWatermark: number;
   readonly logStart: number;

@@ -68,7 +68,7 @@ export function* nodeMetrics(
     gauge('replicas', 'Replicas that this node holds.', hosted.length),
     gauge('log_bytes', 'Total size of the logs on this node.', bytes),
     ...HEALTH_STATES.map((state) =>
-      gauge('health', "1 for the cluster's health as this node sees it.", Number(status.health?.state === state), {
+      gauge('health', "1 for the cluster's health as this node sees it.", Number(status.health.state === state), {
         state,
       }),
     ),
@@ -76,11 +76,7 @@ export function* nodeMetrics(
     gauge('under_min_isr_partitions', 'Partitions below min.insync.replicas.', status.underMinIsr.count),
     gauge('leaderless_partitions', 'Partitions without a leader.', status.leaderless.count),
     counter('unclean_elections_total', 'Elections that accepted possible loss.', status.uncleanElections),
-    counter(
-      'uncompared_elections_total',
-      'Elections without a full comparison of logs.',
-      status.uncomparedElections ?? 0,
-    ),
+    counter('uncompared_elections_total', 'Elections without a full comparison of logs.', status.uncomparedElections),
     ...clockMetrics(status),
     ...certificateMetrics(node),
     ...backupMetrics(node.image().backups.lastCompleted),
@@ -100,7 +96,7 @@ export function* nodeMetrics(
     gauge(
       'tolerated_failures',
       'Further machine failures that the cluster can survive.',
-      status.membership?.toleratedFailures ?? 0,
+      status.membership.toleratedFailures,
     ),
     gauge('open_files', 'Segment files open.', storage.openFiles),
     ...brokerMetrics(status),

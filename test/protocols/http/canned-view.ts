@@ -7,6 +7,7 @@ import { TestClock } from '../../coordinators/groups/test-clock.ts';
 export const cannedStatus: ClusterStatusView = {
   node: 1,
   clusterId: 'mYcLuStErIdOf22LeTtErS',
+  featureLevel: 8,
   controller: 1,
   metadataTerm: 3,
   metadataEnd: 120,
@@ -19,6 +20,9 @@ export const cannedStatus: ClusterStatusView = {
     peer: `127.0.0.1:${9191 + node}`,
     admin: `127.0.0.1:${9643 + node}`,
     rack: null,
+    machine: node,
+    software: { version: '0.8.0', minLevel: 1, maxLevel: 8 },
+    clockSkewMs: null,
     incarnation: `${node}00`,
     metadataLag: node === 3 ? null : 0,
     leaders: node === 3 ? 0 : 3,
@@ -30,9 +34,12 @@ export const cannedStatus: ClusterStatusView = {
   underMinIsr: { count: 0, first: [] },
   leaderless: { count: 0, first: [] },
   uncleanElections: 0,
+  uncomparedElections: 0,
+  membership: { toleratedFailures: 0, limitedBy: null, pendingVoters: [], nodes: [] },
   voterContact: { leader: 1, voters: [1, 2, 3], missing: [] },
   verdict: 'degraded',
   reasons: ['node 3 is fenced', '1 partition has fewer in-sync replicas than replicas'],
+  health: { state: 'degraded', reasons: ['node 3 is fenced', '1 partition has fewer in-sync replicas than replicas'] },
 };
 
 export const cannedQuorum: QuorumView = {
@@ -67,6 +74,8 @@ export const cannedPartition: PartitionView = {
   minInsyncReplicas: 2,
   unclean: false,
   local: {
+    term: 2,
+    lastStableOffset: null,
     highWatermark: 90,
     logStart: 0,
     logEnd: 100,
@@ -129,6 +138,7 @@ export function cannedReports() {
         internal: false,
         partitions: 6,
         replicationFactor: 3,
+        defaultReplicas: false,
         replication: 'isr',
         configs: { 'min.insync.replicas': '2' },
       },

@@ -67,20 +67,7 @@ const cluster = endpoint({
       }),
     });
     const nodes = status.brokers.map(
-      ({
-        node: id,
-        roles,
-        fenced,
-        leaving,
-        demotion,
-        kafka,
-        admin,
-        rack,
-        machine = id,
-        software,
-        leaders,
-        replicas,
-      }) => {
+      ({ node: id, roles, fenced, leaving, demotion, kafka, admin, rack, machine, software, leaders, replicas }) => {
         const live = reports.get(id) ?? null;
         return {
           node: id,
@@ -104,7 +91,7 @@ const cluster = endpoint({
       featureLevel: node.image().featureLevel,
       reasons: [...reasons],
       health,
-      toleratedFailures: status.membership?.toleratedFailures ?? 0,
+      toleratedFailures: status.membership.toleratedFailures,
       underReplicated: status.underReplicated.count,
       leaderless: status.leaderless.count,
       reassignments: countReassignments(node.image()),
