@@ -19,7 +19,7 @@ export const HISTORY_CAUSES = [
 ] as const;
 export type HistoryCause = (typeof HISTORY_CAUSES)[number];
 
-/** The offset of the message that this one replays. Released clients would refuse to republish an unknown `flotilla-` header. */
+/** The offset of the message that this one replays. */
 export const REPLAY_HEADER = `${ROUTING_HEADER_PREFIX}replay-of`;
 
 /** Null unless the message is a replayed copy. */
