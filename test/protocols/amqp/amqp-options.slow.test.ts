@@ -77,7 +77,7 @@ it('honours the arguments for delayed retries, counted bytes and the grace perio
       'queue.failover.grace.ms': '9000',
     });
     await client(async () => (await requeue(), expect(await ready()).toBe(0)));
-    await cluster.run(2800);
+    await cluster.run(1800);
     await client(async () => expect(await ready()).toBe(0));
     await cluster.run(300);
     await client(async () => expect(await ready()).toBe(1));
