@@ -218,6 +218,16 @@ export class PartitionQueue {
     for (const [index, { delivered }] of records.entries()) if (isFaulty(index)) delivered(error);
   }
 
+  /**
+   * The oldest batch is not in the log, and its numbers will never fit. It waits to be sent again.
+   * @param areAllAbsent no later batch is in the log either, whatever became of its earlier attempts
+   */
+  renumber(batch: ProducerBatch, error: ClientError, areAllAbsent: boolean): void {
+    this.fail(batch, error);
+    this.hasGap = true;
+    if (areAllAbsent) for (const each of [...this.#waiting, ...this.#inflight]) each.inDoubt = false;
+  }
+
   /** Makes the waiting batches that were never appended look unsent. Call it when nothing is in flight. */
   unnumber(): void {
     this.hasGap = false;

@@ -9,12 +9,13 @@
  *
  * An idempotent producer numbers its records; the brokers recognize repetitions and gaps. When a batch that may have been
  * written is given up, its numbers are lost: all that was sent after it fails too (nobody knows what became of it; answers
- * that still come say nothing any more), and the rest goes on under a new identity.
+ * that still come say nothing any more), and the rest goes on under a new identity. When the log has lost acknowledged batches, the
+ * leader refuses the next one for its numbers. That batch and those behind it are sent again under a new identity.
  */
 import { millis } from '../../raft/index.ts';
 import type { Timer } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
-import { partitionKey, readBatchFit } from '../message/index.ts';
+import { lacksEarlierBatch, partitionKey, readBatchFit } from '../message/index.ts';
 import type { BatchFit } from '../message/index.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { Deadlines } from './deadlines.ts';
@@ -407,8 +408,10 @@ export class Producer {
     const { reason, fit } = readBatchFit(answer.errorMessage ?? '');
     const error = refusal(answer.errorCode, `produce to ${queue.topic}-${queue.index}`, reason);
     const followsAnother = queue.hasGap || !queue.isOldest(batch);
-    if ((followsAnother || batch.wasPipelined === true) && SEQUENCE_FAULTS.includes(answer.errorCode))
-      queue.fail(batch, error);
+    const isOutOfSequence = SEQUENCE_FAULTS.includes(answer.errorCode);
+    if (isOutOfSequence && (followsAnother || batch.wasPipelined === true)) queue.fail(batch, error);
+    else if (isOutOfSequence && (!batch.inDoubt || lacksEarlierBatch(reason)))
+      queue.renumber(batch, error, lacksEarlierBatch(reason));
     else if (error.retriable || !this.#options.splitsBatches) return this.#onError(queue, batch, error);
     else if (followsAnother) queue.fail(batch, error);
     else if (!split(queue, batch, { answer, fit, error })) return this.#onError(queue, batch, error);

@@ -68,6 +68,7 @@ export {
 export { DEAD_LETTER_QUEUE, isExpiredTransient } from './jms-expiry.ts';
 export { describeBatchFit, readBatchFit } from './batch-fit.ts';
 export type { BatchFit } from './batch-fit.ts';
+export { describeSequenceGap, lacksEarlierBatch } from './sequence-gap.ts';
 export {
   boundedErrors,
   decodeReport,

@@ -120,6 +120,14 @@ describe('the producer', () => {
     expect(cluster.produces.at(-1)).toMatchObject({ sequence: 0, records: 3 });
   });
 
+  it('a batch that may be in the log is not sent under new numbers', async () => {
+    const cluster = await rig('in doubt');
+    cluster.onProduce = (_node, count) => (count === 1 ? 'lost' : 45);
+    const [result] = await cluster.world.complete(sendAll(new Producer(cluster.client), 1));
+    expect(result).toMatchObject({ code: 'OUT_OF_ORDER_SEQUENCE_NUMBER' });
+    expect([cluster.values(0), cluster.produces.length]).toEqual([['v0'], 2]);
+  });
+
   it('what failed with a record before it is told once, whatever the broker answers later', async () => {
     const cluster = await rig('told once');
     cluster.onProduce = (_node, count) => (count === 1 ? 10 : null);

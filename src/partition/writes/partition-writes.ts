@@ -18,6 +18,7 @@ import {
   stampTimestamp,
   stampUnverified,
 } from '../../../storage/batch/index.ts';
+import { describeSequenceGap } from '../../message/index.ts';
 import { readOnlyReason } from '../../cluster/metadata/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import { admitBatch } from './admission.ts';
@@ -213,8 +214,8 @@ export class PartitionWrites {
       done(refusal);
       return true;
     }
-    const outOfOrder = (expected: string): boolean => {
-      done({ kind: 'out-of-order-sequence', reason: `sequence ${producer.firstSequence} where ${expected}` });
+    const outOfOrder = (reason: string): boolean => {
+      done({ kind: 'out-of-order-sequence', reason });
       return true;
     };
     switch (checked.kind) {
@@ -222,7 +223,7 @@ export class PartitionWrites {
         this.#answerDuplicate(checked.original, acks, done);
         return true;
       case 'out-of-order':
-        return outOfOrder(`${checked.expected} was expected`);
+        return outOfOrder(describeSequenceGap(producer.firstSequence, checked.expected));
       case 'fenced':
         done({ kind: 'producer-fenced', reason: `a newer producer with epoch ${checked.producerEpoch} has written` });
         return true;
@@ -236,9 +237,10 @@ export class PartitionWrites {
         break;
     }
     if (!admitted.producer?.transactional || state.isOpen(producer)) return false;
-    if (this.#gate.skips(producer)) return outOfOrder('an earlier batch of the transaction is missing');
+    if (this.#gate.skips(producer))
+      return outOfOrder(`sequence ${producer.firstSequence} where an earlier batch of the transaction is missing`);
     if (beginsAtZero && producer.firstSequence > 0 && state.get(producer.producerId) === null)
-      return outOfOrder('an unknown producer must start at sequence 0');
+      return outOfOrder(`sequence ${producer.firstSequence} where an unknown producer must start at sequence 0`);
     return false;
   }
 
