@@ -225,7 +225,11 @@ function refuseExisting(target: Target, restore: string, names: readonly string[
       `repeat that restore with its options and --at ${other.replace(/\..*/, '')}, or run \`flotilla backup abort-restore ${other}\``,
     );
   throw full
-    ? new BackupError('refused', `the cluster is not empty: it has ${someOf(taken)}`, 'choose topics with --topics')
+    ? new BackupError(
+        'refused',
+        `the cluster is not empty: it has ${someOf(taken)}`,
+        'if running applications have created them, stop the applications, save the messages that you need, delete these topics with `flotilla topic delete`, and restore again; or choose other topics with --topics',
+      )
     : new BackupError(
         'refused',
         `the cluster already has ${someOf(taken)}`,
