@@ -8,7 +8,7 @@ import Database from 'libsql';
 const db = new Database(process.argv[2] ?? 'payments.db');
 db.exec(`
   PRAGMA busy_timeout = 5000;
-  CREATE TABLE IF NOT EXISTS payments (account TEXT, cents INTEGER);
+  CREATE TABLE IF NOT EXISTS payments (identity TEXT PRIMARY KEY, account TEXT, cents INTEGER);
   CREATE TABLE IF NOT EXISTS offsets (topic_id TEXT, part INTEGER, next INTEGER, PRIMARY KEY (topic_id, part));
 `);
 
@@ -19,16 +19,13 @@ function nextOffset({ topicId, partition }) {
 }
 
 const store = db.transaction((messages) => {
-  // A member that has lost its partition may not know it yet. The stored offset says what the next owner has written meanwhile.
-  const next = nextOffset(messages[0]);
-  const fresh = messages.filter(({ offset }) => offset >= next);
-  if (fresh.length === 0) return;
-  const insert = db.prepare('INSERT INTO payments VALUES (?, ?)');
-  for (const message of fresh) {
+  // The identity skips what another member has written. An offset would not do: a cluster that was restored uses offsets again.
+  const insert = db.prepare('INSERT OR IGNORE INTO payments VALUES (?, ?, ?)');
+  for (const message of messages) {
     const { account, cents } = message.json();
-    insert.run(account, cents);
+    insert.run(message.identity, account, cents);
   }
-  const { topicId, partition, offset } = fresh.at(-1);
+  const { topicId, partition, offset } = messages.at(-1);
   db.prepare('INSERT OR REPLACE INTO offsets VALUES (?, ?, ?)').run(topicId, partition, offset + 1);
 });
 
@@ -39,17 +36,18 @@ const pass = db.transaction(({ topicId, partition, offset }) => {
 });
 
 const client = await connect(process.env.BOOTSTRAP ?? '127.0.0.1:9092');
-// `immediate` takes the write lock before the offset is read.
 const consumer = await client.consume('payments', (messages) => store.immediate(messages), {
   group: 'payments-database',
   batch: 500,
   // A message that fails for about 70 seconds moves to the queue payments.payments-database.dlq.
   maxAttempts: 20,
   onDeadLetter: (message) => pass.immediate(message),
-  // The database decides where to start, also after it was restored from a backup. The group's own offsets only show the lag.
-  onAssigned(partitions) {
+  // The database is behind the group if it was restored from a backup, and ahead if the cluster was. The lower offset skips nothing.
+  async onAssigned(partitions) {
+    const lag = await client.groupLag('payments-database');
+    const committed = ({ partition }) => lag?.partitions.find((each) => each.partition === partition)?.offset ?? 0;
     console.log(`reading ${partitions.length} partitions`);
-    return partitions.map((place) => ({ ...place, offset: nextOffset(place) }));
+    return partitions.map((place) => ({ ...place, offset: Math.min(nextOffset(place), committed(place)) }));
   },
 });
 

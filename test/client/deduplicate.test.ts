@@ -23,11 +23,18 @@ it('remembers only successes, in the given store', async () => {
 
 it('tells messages at a reused offset apart, and gives a store of its own the plain id', async () => {
   const first = { id: 't:0:0', topicId: 'a', timestamp: 1 };
-  const messages = [first, { ...first }, { ...first, topicId: 'b' }, { ...first, timestamp: 2 }];
+  const messages = [
+    first,
+    { ...first },
+    { ...first, topicId: 'b' },
+    { ...first, timestamp: 2 },
+    { ...first, value: Buffer.from('v') },
+    { ...first, rawKey: Buffer.from('k') },
+  ];
   const [seen, store] = [[], new Set()];
   const handle = deduplicate((message) => seen.push(messages.indexOf(message)));
   await Promise.all(messages.map(handle));
   for (const message of messages) await handle(message);
   await deduplicate(() => undefined, { store })(first);
-  expect([seen, [...store]]).toEqual([[0, 2, 3], ['t:0:0']]);
+  expect([seen, [...store]]).toEqual([[0, 2, 3, 4, 5], ['t:0:0']]);
 });

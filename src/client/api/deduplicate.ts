@@ -1,6 +1,7 @@
 /** Wraps a handler so that it skips messages that it has already processed. Delivery itself is at least once. */
 import { checkFunction, checkOptions, integer, text } from './arguments.ts';
 import { attemptOf } from './attempt.ts';
+import { identityOf } from './message.ts';
 import type { Handler, Message } from './topics/topic-types.ts';
 
 /** A `Set<string>` fits. A database table shares the ids between processes and keeps them across restarts. */
@@ -10,7 +11,7 @@ export interface DeduplicationStore {
 }
 
 export interface DeduplicateOptions<M extends Message = Message> {
-  /** What makes two messages the same. Default: `message.id` in the same topic, which recognises redeliveries. */
+  /** What makes two messages the same. Default: `message.identity`, which recognises redeliveries, but `message.id` for your own `store`. */
   readonly by?: ((message: M) => string) | undefined;
   /** Default: the most recent `capacity` ids, in memory. */
   readonly store?: DeduplicationStore | undefined;
@@ -28,11 +29,6 @@ function recentIds(capacity: number): DeduplicationStore {
       if (ids.add(id).size > capacity) ids.delete(oldest.next().value ?? id);
     },
   };
-}
-
-/** Offsets are used again in a topic that is created again, and after a restore or an accepted loss in the same topic. */
-function identityOf({ topicId, timestamp, id }: Message): string {
-  return `${topicId} ${timestamp} ${id}`;
 }
 
 /** Null if the run did not succeed. */

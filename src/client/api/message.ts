@@ -1,6 +1,6 @@
 /** Converts between the values of applications and records: bytes stay bytes, strings are UTF-8, anything else is JSON. */
 import { isUtf8 } from 'node:buffer';
-import { keptCopy } from '../../../storage/batch/index.ts';
+import { crc32c, keptCopy } from '../../../storage/batch/index.ts';
 import type { LogRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
@@ -52,6 +52,7 @@ export function topicRecord(
 
 export type StoredRecord = Pick<LogRecord, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>;
 
+const NO_BYTES = new Uint8Array(0);
 const INSPECT = Symbol.for('nodejs.util.inspect.custom');
 
 export class RecordContent {
@@ -133,6 +134,10 @@ export class RecordMessage extends RecordContent implements Message {
     return this.#topicId;
   }
 
+  get identity(): string {
+    return identityOf(this);
+  }
+
   protected override shownFields(): object {
     return { id: this.id, ...super.shownFields() };
   }
@@ -146,6 +151,15 @@ export interface MessagePlace {
 
 export function messageId({ topic, partition, offset }: MessagePlace): string {
   return `${topic}:${partition}:${offset}`;
+}
+
+/**
+ * Offsets are used again in a topic that is created again, and after a restore or a loss in the same topic. A producer may also repeat
+ * a timestamp. Applications store the result, so its form must not change.
+ */
+export function identityOf({ topicId, id, timestamp, rawKey, value }: Message): string {
+  const checksum = crc32c(value ?? NO_BYTES, crc32c(rawKey ?? NO_BYTES));
+  return `${topicId}:${id}:${timestamp}:${checksum.toString(16)}`;
 }
 
 /** Null if `id` is not a message id. */

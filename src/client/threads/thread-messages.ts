@@ -67,6 +67,7 @@ export function jobFields(job: QueueMessage): JobFields {
   const bytes = { value: copy(job.value), rawKey: copy(job.rawKey), rawHeaders };
   return {
     id,
+    identity: job.identity,
     topic,
     topicId: job.topicId,
     partition,

@@ -5,7 +5,7 @@ import type { Duration, ErrorListener, Message, Runner } from '../topics/topic-t
 export type TransactionOutcome = 'commit' | 'rollback' | 'unknown';
 
 /** A message whose transaction was not decided in time. */
-export interface CheckBack extends Omit<Message, 'id' | 'topicId' | 'partition' | 'offset'> {
+export interface CheckBack extends Omit<Message, 'id' | 'identity' | 'topicId' | 'partition' | 'offset'> {
   /** The id that `send` gave to its callback. */
   readonly id: string;
   /** From 1 to 15. */

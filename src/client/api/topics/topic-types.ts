@@ -9,8 +9,10 @@ export type MessageHeaders = Readonly<Record<string, string | Uint8Array | undef
 export interface Message<Data = unknown> {
   /** `topic:partition:offset`. The same for every delivery of this message. */
   readonly id: string;
+  /** The key for a database. Unlike `id`, it matches no other message after a restore, a loss, or in a topic that is created again. */
+  readonly identity: string;
   readonly topic: string;
-  /** A topic that is deleted and created again has a new one, while its `id`s repeat. Use both for a key in a database. */
+  /** A topic that is deleted and created again has a new one, while its `id`s repeat. */
   readonly topicId: string;
   readonly partition: number;
   readonly offset: number;
