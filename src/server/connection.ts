@@ -110,6 +110,8 @@ export class ClientConnection implements ConnectionInfo {
   delivered = 0;
   /** When bytes last came in or went out. */
   activeAt: number;
+  /** When the last bytes arrived. */
+  receivedAt = 0;
   /** The client will send no more. Start no delivery: one that has closed its socket looks the same until a write fails. */
   hasHungUp = false;
   /** The socket has closed. */
@@ -470,7 +472,7 @@ export class ClientConnection implements ConnectionInfo {
   #onData(chunk: Buffer): void {
     if (this.#cause !== null) return;
     this.bytesIn += chunk.length;
-    this.activeAt = eventTime(this.#options.shared.clock).now();
+    this.activeAt = this.receivedAt = eventTime(this.#options.shared.clock).now();
     if (this.#session.onData === undefined) this.input.push(chunk);
     else this.#session.onData(chunk);
     this.advance();

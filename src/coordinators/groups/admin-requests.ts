@@ -135,7 +135,7 @@ function offsetNames(partition: CoordinatorPartition, group: string): RecordName
 async function deleteConsumerGroup(partition: CoordinatorPartition, group: ConsumerGroup): Promise<number> {
   if (group.members.size > 0) return ERROR_CODES.NON_EMPTY_GROUP.code;
   return new Promise((resolve) => {
-    const refused = partition.tombstone(offsetNames(partition, group.id), () => undefined);
+    const refused = partition.deleteOnRequest(offsetNames(partition, group.id), () => undefined);
     const error = refused !== 0 ? refused : partition.deleteConsumerGroup(group.id, resolve);
     if (error !== 0) resolve(error);
   });
@@ -147,7 +147,7 @@ async function deleteGroup(partition: CoordinatorPartition, group: Group): Promi
   const names = offsetNames(partition, group.id);
   if (partition.image.hasGroup(group.id)) names.push({ kind: 'group', group: group.id });
   return new Promise((resolve) => {
-    const refused = partition.tombstone(names, resolve);
+    const refused = partition.deleteOnRequest(names, resolve);
     if (refused !== 0) resolve(refused);
     else partition.forgetDeleted(group);
   });

@@ -32,6 +32,7 @@ import { mustRebalance, renamed, restoreGroup, snapshotGroup } from './classic/g
 import { emptyGroup } from './classic/group-state.ts';
 import type { Group, RequestNumber } from './classic/group-state.ts';
 import type { GroupAnswer, GroupEffect, GroupInput, StepContext } from './classic/group-step.ts';
+import { arrivalKey, CommitArrivals } from './offsets/commit-arrivals.ts';
 import { findExpired } from './offsets/offset-expiry.ts';
 import type { ExpiryContext } from './offsets/offset-expiry.ts';
 import { OffsetLowering } from './offsets/offset-lowering.ts';
@@ -63,6 +64,7 @@ export class CoordinatorPartition {
   readonly consumers: ConsumerGroups;
   readonly shares: ShareGroups;
   readonly lowering: OffsetLowering;
+  readonly arrivals: CommitArrivals;
   readonly options: CoordinatorPartitionOptions;
   readonly #groups = new Map<string, Group>();
   /** Who waits for the answer to which request; the argument is an answer or the error that ends the wait. */
@@ -78,6 +80,7 @@ export class CoordinatorPartition {
     const { log, settings, clock, codec } = options;
     this.options = options;
     this.image = new CoordinatorImage(codec);
+    this.arrivals = new CommitArrivals(clock.now());
     this.#alarm = new Alarm(clock, () => this.#wake());
     this.#term = new PartitionTerm({
       log,
@@ -404,6 +407,14 @@ export class CoordinatorPartition {
     }
     this.tombstone(names, () => undefined);
     this.shares.topicDeleted(topicId);
+  }
+
+  /** As `tombstone`, for a client's request: a commit that has been waiting must not bring these offsets back. */
+  deleteOnRequest(names: readonly RecordName[], settled: Settled): number {
+    const [error, now] = [this.tombstone(names, settled), this.options.clock.now()];
+    for (const name of error === 0 ? names : [])
+      if (name.kind === 'offset') this.arrivals.note(arrivalKey(name.group, name.topic, name.partition), now);
+    return error;
   }
 
   /**

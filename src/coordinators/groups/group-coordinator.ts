@@ -69,6 +69,8 @@ export interface GroupRequestContext {
   readonly clientId: string | null;
   /** Address of the client as Kafka shows it: `/127.0.0.1`. */
   readonly clientHost: string;
+  /** When the request reached this node; monotonic. Absent: now. */
+  readonly receivedAt?: number | undefined;
   /** Absent: all topics. */
   readonly topicFilter?: TopicFilter | undefined;
 }

@@ -40,6 +40,8 @@ export interface GroupOffset extends GroupQueue {
 interface Commit extends GroupOffset {
   /** The id of the reset that the consumer has followed. */
   readonly reset?: string;
+  /** When the consumer's node had it, in cluster time. */
+  readonly notedAt?: number;
 }
 
 /** The resets that kept commits out, by the commit's index. Null if there were none. */
@@ -79,6 +81,12 @@ function isCurrent(node: GroupNode, commit: Commit): boolean {
   return node.options.ports.clock.wallNow() - stored.committedAt < REFRESH_MS;
 }
 
+/** It was delayed on its way from the consumer's node, and the queue's consumer has since committed a later offset elsewhere. */
+function isOvertaken(node: GroupNode, commit: Commit): boolean {
+  const stored = storedOffset(node, commit);
+  return stored !== null && stored.offset > commit.offset && stored.committedAt > (commit.notedAt ?? Infinity);
+}
+
 async function store(node: GroupNode, offsets: readonly GroupOffset[], committedMetadata: string): Promise<Result> {
   const groupId = offsets[0]?.group;
   if (groupId === undefined) return OK;
@@ -99,7 +107,9 @@ async function commitHere(node: GroupNode, commits: readonly Commit[]): Promise<
     const reset = pendingReset(node, commit);
     return reset?.id === commit.reset ? null : reset;
   });
-  const changed = commits.filter((commit, index) => refusals[index] === null && !isCurrent(node, commit));
+  const changed = commits.filter(
+    (commit, index) => refusals[index] === null && !isCurrent(node, commit) && !isOvertaken(node, commit),
+  );
   const stored = await store(node, changed, ROCKETMQ_MARK);
   return stored.kind === 'error' ? stored : ok(refusals.some((reset) => reset !== null) ? refusals : null);
 }
@@ -146,7 +156,11 @@ export class GroupOffsets {
     };
     this.#pending.set(group, pending);
     const reset = cursor?.followedBy(offset.offset);
-    const commit = reset === undefined ? offset : { ...offset, reset };
+    const commit = {
+      ...offset,
+      notedAt: this.#node.options.ports.clock.wallNow(),
+      ...(reset !== undefined && { reset }),
+    };
     pending.offsets.set(`${topic}/${partition}`, { commit, topicId, cursor });
     pending.timer ??= this.#node.options.ports.clock.setTimer(COLLECT_MS, () => void this.flush(group));
   }
@@ -190,6 +204,13 @@ export class GroupOffsets {
     pending.timer = null;
     pending.isQueued = false;
     const result = await this.#commit(group, commits);
+    // What was noted meanwhile follows this write, and must not count as overtaken by it.
+    const notedAt = this.#node.options.ports.clock.wallNow();
+    for (const { topic, partition } of result.kind === 'ok' ? commits : []) {
+      const next = pending.offsets.get(`${topic}/${partition}`);
+      if (next !== undefined)
+        pending.offsets.set(`${topic}/${partition}`, { ...next, commit: { ...next.commit, notedAt } });
+    }
     // Most commits are one-way requests or part of a pull, so the client cannot be told.
     if (result.kind === 'error')
       this.#log.log('warn', 'RocketMQ offset commit failed', { group, reason: result.message });

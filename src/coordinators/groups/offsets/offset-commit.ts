@@ -1,7 +1,8 @@
 /**
  * OffsetCommit: from request to response, all versions; and the parts of it that TxnOffsetCommit shares.
  *
- * One request is one batch in the log: all of its partitions that are well-formed, or none.
+ * One request is one batch in the log: all of its partitions that are well-formed, or none. One that a later commit has overtaken
+ * succeeds without being stored (commit-arrivals.ts).
  *
  * A request with more than 1 MiB of metadata in total is stored, where Kafka returns UNKNOWN_SERVER_ERROR.
  */
@@ -10,6 +11,7 @@ import { ERROR_CODES, isFar } from '../../../kafka-wire/index.ts';
 import type { OffsetCommitRequest, OffsetCommitResponse } from '../../../kafka-wire/index.ts';
 import { admitOffsets } from './commit-admission.ts';
 import type { CommitAdmission } from './commit-admission.ts';
+import { arrivalKey } from './commit-arrivals.ts';
 import type { CommittedOffset } from '../coordinator-record.ts';
 import { offsetRecord } from '../coordinator-record.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
@@ -39,18 +41,25 @@ export function partitionError(
   return length > coordinator.options.settings.offsetMetadataLengthMax ? ERROR_CODES.OFFSET_METADATA_TOO_LARGE.code : 0;
 }
 
+interface OffsetRecord {
+  readonly topic: string;
+  readonly index: number;
+  readonly record: KeyValueRecord;
+}
+
+/** By {@link arrivalKey}. */
 function commitRecords(
   coordinator: GroupCoordinator,
   partition: CoordinatorPartition,
   request: OffsetCommitRequest,
   byId: boolean,
-): readonly KeyValueRecord[] {
+): Map<string, OffsetRecord> {
   const { codec } = partition.options;
   const committedAt = partition.options.clock.wallNow();
   const wanted = request.retentionTimeMs >= 0 ? committedAt + request.retentionTimeMs : null;
   const expiresAt = wanted === null ? null : Math.min(wanted, Number.MAX_SAFE_INTEGER);
   // Of a partition that is named twice the last offset counts.
-  const records = new Map<string, KeyValueRecord>();
+  const records = new Map<string, OffsetRecord>();
   for (const topic of request.topics) {
     const resolved = coordinator.resolveTopic(topic.name, topic.topicId, byId);
     for (const asked of topic.partitions) {
@@ -69,10 +78,48 @@ function commitRecords(
         lossTerm: coordinator.lossTermOf(resolved.id, asked.partitionIndex),
       };
       const record = offsetRecord(codec, request.groupId, resolved.name, asked.partitionIndex, value);
-      records.set(`${resolved.name}/${asked.partitionIndex}`, record);
+      const [name, index] = [resolved.name, asked.partitionIndex];
+      records.set(arrivalKey(request.groupId, name, index), { topic: name, index, record });
     }
   }
-  return [...records.values()];
+  return records;
+}
+
+/** Removes the offsets that later commits have overtaken. 0, or a retriable error if it is unknown which commit counts. */
+function dropSuperseded(
+  { arrivals, image }: CoordinatorPartition,
+  groupId: string,
+  offsets: Map<string, OffsetRecord>,
+  receivedAt: number,
+): number {
+  if (!arrivals.canOrder(receivedAt)) return ERROR_CODES.COORDINATOR_LOAD_IN_PROGRESS.code;
+  for (const [key, { topic, index }] of offsets) {
+    if (!arrivals.isSuperseded(key, receivedAt)) continue;
+    // The later commit's transaction may still abort.
+    if (image.pending.has(groupId, topic, index)) return ERROR_CODES.COORDINATOR_LOAD_IN_PROGRESS.code;
+    offsets.delete(key);
+  }
+  return 0;
+}
+
+/** Resolves once the offsets are committed, or those that have overtaken them. */
+function store(
+  partition: CoordinatorPartition,
+  groupId: string,
+  offsets: Map<string, OffsetRecord>,
+  transaction: BatchTransaction | null,
+  receivedAt: number,
+): Promise<number> {
+  return new Promise((resolve) => {
+    // A transaction's offsets belong to its output, and its coordinator fences a late one.
+    const error = transaction === null ? dropSuperseded(partition, groupId, offsets, receivedAt) : 0;
+    if (error !== 0) return resolve(error);
+    if (offsets.size === 0) return partition.writer.whenCommitted(resolve);
+    const records = Array.from(offsets.values(), ({ record }) => record);
+    const refused = partition.writer.append(records, resolve, transaction);
+    if (refused !== 0) return resolve(refused);
+    for (const key of offsets.keys()) partition.arrivals.note(key, receivedAt);
+  });
 }
 
 /** Of those partitions that can be committed at all: may this member? 0, or the error for the whole request, as in Kafka. */
@@ -101,6 +148,7 @@ export function appendOffsets(
   request: OffsetCommitRequest,
   version: number,
   transaction: BatchTransaction | null,
+  receivedAt: number = partition.options.clock.now(),
 ): Promise<number> {
   const { groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId: instanceId } = request;
   const transactional = transaction !== null;
@@ -108,12 +156,11 @@ export function appendOffsets(
   const admission = admitOffsets(partition, { groupId, generation, memberId, instanceId, version, transactional });
   const error = memberError(coordinator, admission, request, byId);
   const group = partition.group(groupId);
-  const records = error === 0 ? commitRecords(coordinator, partition, request, byId) : [];
-  const settled = new Promise<number>((resolve) => {
-    if (records.length === 0) return resolve(error);
-    const refused = partition.writer.append(records, resolve, transaction);
-    if (refused !== 0) resolve(refused);
-  });
+  const offsets = error === 0 ? commitRecords(coordinator, partition, request, byId) : null;
+  const settled =
+    offsets === null || offsets.size === 0
+      ? Promise.resolve(error)
+      : store(partition, groupId, offsets, transaction, receivedAt);
   // A group that was made for this commit does not outlive its refusal.
   if (group !== null) partition.forgetUnused(group);
   return settled;
@@ -134,7 +181,7 @@ export async function offsetCommit(
   const groupError =
     found.kind === 'refused'
       ? found.error
-      : await appendOffsets(coordinator, found.partition, request, context.version, null);
+      : await appendOffsets(coordinator, found.partition, request, context.version, null, context.receivedAt);
   return {
     topics: request.topics.map((topic, at) => ({
       name: topic.name,

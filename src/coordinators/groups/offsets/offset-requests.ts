@@ -260,7 +260,7 @@ export async function offsetDelete(
     return error;
   });
   const error = await new Promise<number>((resolve) => {
-    const refused = partition.tombstone([...names.values()], resolve);
+    const refused = partition.deleteOnRequest([...names.values()], resolve);
     if (refused !== 0) resolve(refused);
   });
   return error === 0 ? checked : { errorCode: error, topics: [] };

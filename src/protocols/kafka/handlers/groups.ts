@@ -28,6 +28,7 @@ export function contextOf(context: RequestContext): GroupRequestContext {
     version: context.version,
     clientId: context.clientId,
     clientHost: `/${hostOf(context.remote)}`,
+    receivedAt: context.receivedAt,
     topicFilter: access && { stamp: access.stamp, allows: (name) => access.allows('describe', 'topic', name) },
   };
 }

@@ -31,6 +31,8 @@ export interface RequestContext {
   /** `host:port` of the client. */
   readonly remote: string;
   readonly caller: Caller;
+  /** The node had the request by then, on its monotonic clock. Absent between nodes. */
+  readonly receivedAt?: number;
   /** Present when the authorizer is on. */
   readonly access?: RequestAccess;
   /** Set on SASL listeners. */

@@ -364,6 +364,7 @@ export class KafkaConnection implements Session<Buffer> {
       version,
       clientId,
       remote: this.#connection.remote,
+      receivedAt: this.#connection.receivedAt,
       listener: this.#listener,
       caller: this.#session.caller,
       sasl: this.#usesSasl ? this.#session : null,
