@@ -1,7 +1,7 @@
 /** Builds the controller, and the way from this node to whichever node is the controller. */
 import { millis, present } from '../../raft/index.ts';
 import type { Millis, NodeId } from '../../raft/index.ts';
-import { Controller, ControllerClient } from '../cluster/controller/index.ts';
+import { awaitingNodes, Controller, ControllerClient } from '../cluster/controller/index.ts';
 import type { BrokerLife, CommandPort } from '../cluster/controller/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import { checkingNodes, emptyImage, hasReachedFloor } from '../cluster/metadata/index.ts';
@@ -49,10 +49,11 @@ export function makeControllerClient(parts: NodeParts, self: BrokerLife): Contro
 }
 
 export function commandPort(parts: NodeParts): CommandPort {
-  const direct: CommandPort = {
+  const once: CommandPort = {
     submit: (command, timeout) =>
       parts.client.ask(command, timeout, command.kind === 'allocate-producer-ids' ? 'repeatable' : 'once'),
   };
+  const direct = awaitingNodes(once, parts.options.ports.clock);
   return {
     submit: (command, timeout) =>
       command.kind === 'elect-leaders' && command.election === 'unclean'

@@ -72,3 +72,4 @@ export type { UnrepairableLoss } from './autopilot/unrepairable-losses.ts';
 export { defaultsUnmetWithout, shortfalls } from './autopilot/shortfalls.ts';
 export type { Shortfall } from './autopilot/shortfalls.ts';
 export { missingSurvivors } from './rescue/decide-rescue.ts';
+export { awaitingNodes } from './commands/await-nodes.ts';

@@ -6,3 +6,4 @@ export type { HealthFacts } from './node-state.ts';
 export { betterSuccessor, mayReturnTo, preferring, rankSuccessors } from './successor.ts';
 export type { SuccessorFacts } from './successor.ts';
 export { CatchUp } from './catch-up.ts';
+export { ADMISSION } from './admission.ts';

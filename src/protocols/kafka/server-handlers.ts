@@ -140,6 +140,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
       autoCreateTopics: () => autoCreates(broker.image(), config),
       createTopics: autoCreate(commands, broker.image, by.heldNames),
       controller: by.controller,
+      untilApplied: by.untilApplied,
     }),
     offsetForLeaderEpochHandler(broker),
     initProducerIdHandler(by.producerIds, transactions),

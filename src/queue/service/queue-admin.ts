@@ -5,7 +5,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Random } from '../../../raft/index.ts';
 import { noAnswer, randomIdPrefix } from '../../cluster/controller/index.ts';
-import type { Command, ItemResult } from '../../cluster/controller/index.ts';
+import type { Command } from '../../cluster/controller/index.ts';
 import { QUEUE_MODE, subscriptionsOf } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { submitIdempotent } from './idempotent-command.ts';
@@ -24,9 +24,6 @@ export type TopicCommand = Extract<
   { readonly kind: 'create-topics' | 'create-partitions' | 'delete-topics' | 'alter-configs' }
 >;
 
-const awaitsVoters = ([result]: readonly ItemResult<unknown>[]): boolean =>
-  result?.kind === 'refused' && result.refusal.awaitsVoters === true;
-
 /** Whether an earlier attempt with this command has created the topic. */
 function hasCreated(image: MetadataImage, command: TopicCommand): boolean {
   const [topic] = command.kind === 'create-topics' ? command.topics : [];
@@ -42,12 +39,12 @@ export async function changeTopic(
   const { commands, clock, image, untilApplied } = context;
   const outcome =
     command.kind === 'create-topics' || command.kind === 'alter-configs'
-      ? await submitIdempotent(context, command, clock.now() + REQUEST_TIMEOUT_MS, awaitsVoters)
+      ? await submitIdempotent(context, command, clock.now() + REQUEST_TIMEOUT_MS)
       : await commands.submit(command, TIMEOUT);
   if (outcome.kind !== 'answer') return queueError('unavailable', noAnswer(outcome).message);
   const [result] = outcome.answer;
   if (result?.kind === 'refused' && !['topic-already-exists', 'unknown-topic-id'].includes(result.refusal.reason))
-    return queueError('invalid', result.refusal.message);
+    return queueError(result.refusal.reason === 'not-leader' ? 'unavailable' : 'invalid', result.refusal.message);
   if (!(await untilApplied(isApplied, TIMEOUT))) return NOT_APPLIED;
   return ok(result?.kind === 'done' || hasCreated(image(), command));
 }

@@ -126,11 +126,11 @@ describe('creating topics', () => {
     expect(scene.image.topicsByName.size).toBe(0);
   });
 
-  it('without any serving broker is refused', () => {
+  it('without any serving broker is refused retriably', () => {
     const scene = new Scene();
     scene.register(1, 'life-1');
     expect(create(scene, newTopic('t', { replicationFactor: 1 }))).toMatchObject([
-      { refusal: { reason: 'invalid-replication-factor' } },
+      { refusal: { reason: 'not-leader', awaitsNodes: true } },
     ]);
   });
 });

@@ -8,8 +8,8 @@
 export interface Refusal {
   readonly reason: RefusalReason;
   readonly message: string;
-  /** The command can succeed once all voters have registered. */
-  readonly awaitsVoters?: true;
+  /** The command can succeed once nodes that the cluster knows have started. */
+  readonly awaitsNodes?: true;
 }
 
 /** Reason → Kafka error code. */

@@ -43,7 +43,13 @@ export function addLoad(load: Load, assignments: Assignments, sign: 1 | -1 = 1):
   }
 }
 
-/** Places `partitions` new ones beside the topic's `existing` ones. `isRetried`: the caller waits while no node serves. */
+/** Retriable: after a restart of the whole cluster, there is a controller before any node serves. */
+const NO_NODE_SERVES: Refusal = {
+  ...refusal('not-leader', 'no broker is available yet for the new partitions; try again'),
+  awaitsNodes: true,
+};
+
+/** Places `partitions` new ones beside the topic's `existing` ones. */
 export function place(
   image: MetadataImage,
   load: Load,
@@ -51,19 +57,19 @@ export function place(
   partitions: number,
   replicationFactor: number,
   { random, lowOnSpace, leaderRacks }: Surroundings,
-  isRetried = false,
 ): Assignments | Refusal {
   const brokers = candidates(image, replicationFactor);
   const machines = machinesAmong(image, brokers);
   const serving = brokers.filter((broker) => isLive(broker)).length;
-  if (replicationFactor > machines || serving === 0) {
+  if (serving === 0 && (replicationFactor <= machines || machines === 0)) return NO_NODE_SERVES;
+  if (replicationFactor > machines) {
     const counts = `${brokers.length} registered, ${serving} available`;
     const lack =
       machines < brokers.length && serving > 0
         ? `machines (${machines}; workers of one machine count once)`
         : `brokers (${counts})`;
     const message = `Unable to replicate the partition ${replicationFactor} time(s): too few ${lack}`;
-    return refusal(isRetried && serving === 0 ? 'not-leader' : 'invalid-replication-factor', message);
+    return refusal('invalid-replication-factor', message);
   }
   const own: Load = new Map();
   addLoad(
@@ -116,7 +122,11 @@ export function invalidAssignments(
     const invalid = invalidReplicas(image, replicas, size);
     if (invalid !== null) return refusal('invalid-replica-assignment', `assignment of partition ${index}: ${invalid}`);
   }
-  return null;
+  const down = assignments.findIndex((replicas) => !replicas.some((node) => isLive(image.brokers.get(node))));
+  if (down < 0) return null;
+  if (![...image.brokers.values()].some(isLive)) return NO_NODE_SERVES;
+  const message = `assignment of partition ${down}: none of its brokers is available (${assignments[down]?.join(', ')})`;
+  return { ...refusal('invalid-replica-assignment', message), awaitsNodes: true };
 }
 
 function invalidReplicas(image: MetadataImage, replicas: readonly NodeId[], size: number): string | null {
@@ -127,8 +137,6 @@ function invalidReplicas(image: MetadataImage, replicas: readonly NodeId[], size
   if (unknown !== undefined) return `broker ${unknown} is not registered`;
   const shared = sharedMachine(replicas, (node) => machineOf(image, node));
   if (shared !== null) return `${shared}; choose one node per machine`;
-  if (!replicas.some((node) => isLive(image.brokers.get(node))))
-    return `none of its brokers is available (${replicas.join(', ')})`;
   return null;
 }
 

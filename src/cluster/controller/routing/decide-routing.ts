@@ -172,8 +172,9 @@ function queueRecords(
   );
   const [result] = answer;
   if (result?.kind !== 'refused') return [...replaced, ...records];
-  const { message, awaitsVoters } = result.refusal;
-  return { kind: 'error', code: 'invalid', message, ...(awaitsVoters && { awaitsVoters }) };
+  const { reason, message, awaitsNodes } = result.refusal;
+  const code = reason === 'not-leader' ? 'unavailable' : 'invalid';
+  return { kind: 'error', code, message, ...(awaitsNodes && { awaitsNodes }) };
 }
 
 /** A node that is not among the replicas replaces the one on its machine, or else one in its rack, so the spread stays. */

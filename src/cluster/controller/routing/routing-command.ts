@@ -29,11 +29,11 @@ export interface ChangeRouting {
 
 export interface RoutingRefusal {
   readonly kind: 'error';
-  readonly code: 'not-found' | 'conflict' | 'invalid' | 'denied' | 'locked' | 'full' | 'unsupported';
+  readonly code: 'not-found' | 'conflict' | 'invalid' | 'denied' | 'locked' | 'full' | 'unsupported' | 'unavailable';
   /** Clients match on RabbitMQ's phrases, so keep them. */
   readonly message: string;
-  /** The change can succeed once all voters have registered. */
-  readonly awaitsVoters?: true;
+  /** The change can succeed once nodes that the cluster knows have started. */
+  readonly awaitsNodes?: true;
 }
 
 /** The table shows the change from `version` on. */

@@ -323,14 +323,13 @@ function assign(
   if (replicationFactor < 1)
     return refusal('invalid-replication-factor', `Replication factor must be larger than 0, not ${replicationFactor}`);
   const tooMany = refuseCount(partitions, progress, context);
-  const isRestored = topic.importing?.owner.kind === 'restore';
-  const placed = tooMany ?? place(image, progress.load, [], partitions, replicationFactor, context, isRestored);
+  const placed = tooMany ?? place(image, progress.load, [], partitions, replicationFactor, context);
   if (!('reason' in placed)) return withPinnedReplicas(image, topic, placed);
   const isEarly =
     placed.reason === 'invalid-replication-factor' &&
     image.assignedVoters.some((node) => !image.brokers.has(node)) &&
     replicationFactor <= countMachines(image, [...image.brokers.keys(), ...image.assignedVoters]);
-  return isEarly ? { ...placed, awaitsVoters: true } : placed;
+  return isEarly ? { ...placed, awaitsNodes: true } : placed;
 }
 
 function withPinnedReplicas(image: MetadataImage, topic: NewTopic, placed: Assignments): Assignments | Refusal {

@@ -9,6 +9,7 @@ import { inSlicesIfLong, mapRows, Scheduler } from '../../../../storage/index.ts
 import type { Steps } from '../../../../storage/index.ts';
 import { brokersOn, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../../cluster/metadata/index.ts';
+import { ADMISSION } from '../../../cluster/serving/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
 import { API_TABLE, CLUSTER_OPERATIONS, errorCode, TOPIC_OPERATIONS, ZERO_UUID } from '../../../kafka-wire/index.ts';
@@ -20,6 +21,9 @@ import type { BrokerView } from './broker-view.ts';
 /** Topics that one request may bring into being; the rest is created when the client asks again. */
 const CREATED_AT_ONCE = 1000;
 const TOPICS_PER_STEP = 16;
+/** The last version of kafkajs, whose admin client gives up on a response that lists no broker. */
+const IMPATIENT_VERSION = 6;
+const START_WAIT_MS = 10_000;
 
 type TopicResponse = MetadataResponse['topics'][number];
 type PartitionResponse = TopicResponse['partitions'][number];
@@ -30,6 +34,14 @@ export interface MetadataOptions {
   /** Begins to create topics; their names are valid. Errors show when the client asks again. */
   readonly createTopics: (names: readonly string[]) => void;
   readonly controller: () => NodeId | null;
+  readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
+}
+
+const listsBroker = ({ brokers }: MetadataImage): boolean => [...brokers.values()].some(({ fenced }) => !fenced);
+
+/** Clients send admin requests to this node, so it must be listed. Every node passes them on to the real controller. */
+function listedController(live: readonly number[], controller: NodeId | null, self: NodeId): number {
+  return [controller, self].find((node) => node !== null && live.includes(node)) ?? live[0] ?? -1;
 }
 
 function partitionResponse(record: Partition, live: readonly number[], version: number): PartitionResponse {
@@ -143,7 +155,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     return respond({
       brokers,
       clusterId: image.clusterId,
-      controllerId: controller === broker.self && hidesSelf ? -1 : (controller ?? -1),
+      controllerId: listedController(live, controller, broker.self),
       topics: request.includeTopicAuthorizedOperations ? topics.map(withOperations) : topics,
       errorCode: 0,
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),
@@ -153,6 +165,12 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     // kafkajs would reconnect to this node, unless the connection closes during a request.
     if (context.work?.isMisled === true)
       return { kind: 'close', reason: 'this node and the leader have no controller' };
-    return inSlicesIfLong(Scheduler.of(broker.clock).current, responseTo(request, context));
+    const [{ admission }, budget] = [broker.serving, Scheduler.of(broker.clock).current];
+    const isStarting = admission === ADMISSION.starting || admission === ADMISSION['catching-up'];
+    if (!isStarting || context.version > IMPATIENT_VERSION || listsBroker(broker.image()))
+      return inSlicesIfLong(budget, responseTo(request, context));
+    return options
+      .untilApplied(listsBroker, START_WAIT_MS)
+      .then(() => inSlicesIfLong(budget, responseTo(request, context)));
   });
 }

@@ -96,8 +96,7 @@ export class TableWriter {
 
   async #ask(command: ChangeRouting, deadline: number): Promise<RoutingAnswer | null> {
     const context = { ...this.#context, clock: this.#context.ports.clock };
-    const awaitsVoters = (answer: RoutingAnswer): boolean => answer.kind === 'error' && answer.awaitsVoters === true;
-    const outcome = await submitIdempotent(context, command, deadline, awaitsVoters);
+    const outcome = await submitIdempotent(context, command, deadline);
     return outcome.kind === 'answer' ? outcome.answer : null;
   }
 

@@ -55,9 +55,30 @@ describe('metadata', () => {
     const options = { autoCreateTopics: () => false, createTopics() {}, controller: () => nodeId(1) };
     const handler = metadataHandler({ ...rig.broker, serving: { admission: ADMISSION.fenced } }, options);
     const { brokers, topics, controllerId } = await rig.ask<MetadataAnswer>(handler, 12, { topics: null });
-    expect(controllerId).toBe(-1);
+    expect(controllerId).toBe(2);
     expect(brokers.map((each) => each.nodeId)).not.toContain(1);
     expect(topics[0]?.partitions.map(({ leaderId }) => leaderId)).toEqual([-1, -1, 2]);
+  });
+
+  it.each([null, 9])('names a listed broker as the controller if the controller is %s', async (controller) => {
+    const rig = new HandlerRig();
+    const handler = metadataHandler(rig.broker, { autoCreateTopics: () => false, controller: () => controller });
+    expect((await rig.ask<MetadataAnswer>(handler, 6, { topics: [] })).controllerId).toBe(1);
+  });
+
+  it.each([
+    ['starting', 6, [1, 2, 3]],
+    ['catching-up', 6, [1, 2, 3]],
+    ['catching-up', 12, []],
+    ['isolated', 6, []],
+  ])('a node that is %s and knows no broker gives version %i the brokers %j', async (state, version, listed) => {
+    const rig = new HandlerRig();
+    let image = { ...rig.broker.image(), brokers: new Map() };
+    const untilApplied = (applied) => Promise.resolve(!applied(image) && applied((image = rig.broker.image())));
+    const broker = { ...rig.broker, image: () => image, serving: { admission: ADMISSION[state] } };
+    const handler = metadataHandler(broker, { autoCreateTopics: () => false, controller: () => null, untilApplied });
+    const { brokers } = await rig.ask<MetadataAnswer>(handler, version, { topics: [] });
+    expect(brokers.map((each) => each.nodeId)).toEqual(listed);
   });
 
   it.each(VERSIONS)('version %i: all topics, with 5 for a partition without leader', async (version) => {
