@@ -81,5 +81,5 @@ export class HalfSender extends PacedUser {
 }
 
 function offsetOf(id: string): number {
-  return Number(id.slice(id.lastIndexOf(':') + 1));
+  return Number(id.split(':')[1]);
 }

@@ -56,6 +56,8 @@ export const HEADERS = {
   forwardId: 'flotilla-forward-id',
   /** On a half message: `topic` or `topic:partition`, then the topic's instance. */
   halfTarget: 'flotilla-half-target',
+  /** On a half message: the random part of its id. */
+  halfNonce: 'flotilla-half-nonce',
   /** On a run of a schedule: its name, and when the run was due in milliseconds since 1970. */
   schedule: 'flotilla-schedule',
   scheduledAt: 'flotilla-scheduled-at',

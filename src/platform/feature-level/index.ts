@@ -69,6 +69,7 @@ export const FeatureLevel = {
    * Not released yet.
    * - The mark `forced` in a voters entry.
    * - Metadata: `eligible_directory` in a partition's lossy replicas.
+   * - The header `flotilla-half-nonce`, which is part of a half message's id.
    */
   V9: 9,
 } as const;

@@ -52,6 +52,16 @@ it('only committed messages arrive, once, and the first decision wins across a p
   });
 });
 
+it('an id has a random part, because a restore gives its offset to another message', async () => {
+  await tell({ nodes: 1 }, async (stage) => {
+    const rig = new Rig(stage);
+    await rig.topic('orders');
+    const prepare = () => rig.ok(rig.messages().prepare('shop', 'orders', { value: Buffer.from('order') }));
+    const withoutOffset = (id: string) => id.replace(/:\d+/, '');
+    expect(withoutOffset(await prepare())).not.toBe(withoutOffset(await prepare()));
+  });
+});
+
 it('a message is checked 15 times, by members on any node, then buried, and can still be committed', async () => {
   await tell({}, async (stage) => {
     const rig = new Rig(stage);

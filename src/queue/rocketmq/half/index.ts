@@ -18,7 +18,15 @@ import {
   metadataClock,
 } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
-import { DURATION_MAX_MS, invalidHeaders, optionHeaders } from '../../../message/index.ts';
+import {
+  DURATION_MAX_MS,
+  HEADERS,
+  headerText,
+  invalidHeaders,
+  optionHeaders,
+  textHeader,
+} from '../../../message/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { RequestAccess } from '../../../security/index.ts';
 import type { Authorizer, Caller } from '../../../security/index.ts';
@@ -101,6 +109,12 @@ function halfTopicOf(access: RequestAccess, group: string): Result<string> {
 
 const groupOf = (topic: string): string => queueNameOfTopic(topic.slice(HALF_TOPIC_PREFIX.length)) ?? '';
 
+/** Applications store it. A restore or a rescue uses offsets again, so the random part tells a new message from a lost one. */
+function idOf(half: Topic, offset: number, headers: StoredMessage['headers']): string {
+  const nonce = headerText(headers, HEADERS.halfNonce);
+  return `${half.id}:${offset}${nonce ? `:${nonce}` : ''}`;
+}
+
 function invalidMessage(target: Topic, message: NewMessage, options: PrepareOptions, now: number): QueueError | null {
   const fault = invalidHeaders(message.headers ?? [], now);
   if (fault !== null) return queueError('invalid', fault);
@@ -111,7 +125,10 @@ function invalidMessage(target: Topic, message: NewMessage, options: PrepareOpti
   );
 }
 
-interface HalfContext extends Pick<OperationContext, 'clock' | 'engine' | 'image' | 'queues' | 'untilApplied'> {
+interface HalfContext extends Pick<
+  OperationContext,
+  'clock' | 'engine' | 'image' | 'queues' | 'random' | 'untilApplied'
+> {
   readonly operations: Operations;
 }
 
@@ -167,7 +184,7 @@ export class NodeHalfMessages {
     message: NewMessage,
     options: PrepareOptions,
   ): Promise<Result<string>> {
-    const { image, clock, queues, engine } = this.#context;
+    const { image, clock, queues, engine, random } = this.#context;
     const name = halfTopicOf(access, group);
     if (name.kind === 'error') return name;
     const target = denied(access, 'write', topic) ?? clientTopic(image(), topic);
@@ -186,6 +203,8 @@ export class NodeHalfMessages {
       ...wrapHalf({ topic, instance, partition: message.partition ?? null, headers: message.headers ?? [] }),
       ...optionHeaders({ delay: options.checkAfterMs ?? CHECK_AFTER_MS, lock: options.checkEveryMs }),
     ];
+    if (image().featureLevel >= FeatureLevel.V9)
+      headers.push(textHeader(HEADERS.halfNonce, Buffer.from(random.bytes(6)).toString('hex')));
     const stored = await queues.internal.publish(name.value, { ...message, headers, partition: 0 }, access.user);
     // The half topic was deleted as unused just now.
     const isGone =
@@ -193,7 +212,7 @@ export class NodeHalfMessages {
       stored.code === 'not-found' &&
       (await this.#context.untilApplied(({ topicsById }) => !topicsById.has(half.value.id), METADATA_LAG_MS));
     if (isGone) return this.#prepare(access, group, topic, message, options);
-    return stored.kind === 'error' ? stored : ok(`${half.value.id}:${stored.value.offset}`);
+    return stored.kind === 'error' ? stored : ok(idOf(half.value, stored.value.offset, headers));
   }
 
   async #decide(
@@ -204,7 +223,7 @@ export class NodeHalfMessages {
   ): Promise<Result<Decision | null>> {
     const name = halfTopicOf(access, group);
     if (name.kind === 'error') return name;
-    const [, topicId = '', offset] = /^([^:]{1,64}):(\d{1,15})$/.exec(id) ?? [];
+    const [, topicId = '', offset] = /^([^:]{1,64}):(\d{1,15})(?::[0-9a-f]{12})?$/.exec(id) ?? [];
     if (offset === undefined) return queueError('invalid', 'id must be one that prepare or a check-back returned');
     await this.#context.untilApplied((image) => image.topicsByName.has(name.value), METADATA_LAG_MS);
     if (this.#existing(name.value)?.id !== topicId)
@@ -247,7 +266,11 @@ export class NodeHalfMessages {
     const checks: CheckBack[] = [];
     for (const delivery of received.value) {
       const { offset, timestamp, key, value } = delivery;
-      const [message, id, check] = [unwrapHalf(delivery.headers), `${half.id}:${offset}`, failuresOf(delivery) + 1];
+      const [message, id, check] = [
+        unwrapHalf(delivery.headers),
+        idOf(half, offset, delivery.headers),
+        failuresOf(delivery) + 1,
+      ];
       if (message === null || isOrphanedHalf(this.#context.image(), message)) continue;
       if (options.mayCheck?.(message.topic) ?? access.allows('write', 'topic', message.topic))
         checks.push({ id, topic: message.topic, check, timestamp, key, value, headers: message.headers });
