@@ -28,6 +28,7 @@ const REMINDER_MS = 60_000;
 /** A fenced node may be running, with an older release. It connects within this time. */
 const FENCED_WAIT_MS = 3000;
 
+const CLIENT_REFUSAL = `this node serves clients only from feature level ${FLOOR_LEVEL}`;
 const BOTH_WAYS =
   `Either put ${FLOOR_RELEASE} on every node, this one included, and run \`flotilla cluster upgrade\`; ` +
   'or stop all nodes and start them all on this release';
@@ -67,14 +68,13 @@ export class FloorRaise {
     this.#checks = new Periodic(ports.clock, CHECK_INTERVAL_MS, () => this.#check());
     this.#mayBeBelow = store.identity.formatVersion < FLOOR_LEVEL;
     this.#hasOlderData = this.#mayBeBelow && store.identity.clusterId !== null;
+    if (this.#hasOlderData) node.clients.setRefusal(CLIENT_REFUSAL);
   }
 
   /** Why the node is not ready, and what the operator can do. Null unless the cluster is below the floor. */
   get obstacle(): string | null {
     const image = this.#node.image();
-    // After a crash, the metadata may show no level until a leader has confirmed it.
-    const isBelow = isBelowFloor(image) || (this.#hasOlderData && !hasReachedFloor(image));
-    if (!isBelow || !this.#mayBeBelow) return null;
+    if (!this.#isBelow(image) || !this.#mayBeBelow) return null;
     const { older, absent } = this.#blockers(image);
     const level = Math.max(image.featureLevel, this.#node.options.store.identity.formatVersion);
     const state = `the cluster is at feature level ${level}, and this release serves only from level ${FLOOR_LEVEL}`;
@@ -98,7 +98,7 @@ export class FloorRaise {
   onImage(image: MetadataImage): void {
     if (this.#checks.isStopped) return;
     const { clients, options } = this.#node;
-    clients.setRefusal(isBelowFloor(image) ? `this node serves clients only from feature level ${FLOOR_LEVEL}` : null);
+    clients.setRefusal(this.#isBelow(image) ? CLIENT_REFUSAL : null);
     if (!hasReachedFloor(image)) return;
     this.stop();
     if (this.#hasOlderData)
@@ -109,6 +109,11 @@ export class FloorRaise {
 
   stop(): void {
     this.#checks.stop();
+  }
+
+  /** After a crash, the image may show no level until a leader has confirmed the log. */
+  #isBelow(image: MetadataImage): boolean {
+    return isBelowFloor(image) || (this.#hasOlderData && !hasReachedFloor(image));
   }
 
   #blockers(image: MetadataImage): FloorBlockers {

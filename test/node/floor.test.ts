@@ -27,7 +27,7 @@ const formats = (cluster: SimCluster) => cluster.nodes().map(({ store }) => stor
 /** A stopped cluster whose metadata has its first `members` nodes, and a topic on the first. */
 async function oldCluster(
   options: Partial<SimClusterOptions>,
-  { members = options.nodes ?? 3, fenced = 0 } = {},
+  { members = options.nodes ?? 3, fenced = 0, isKilled = false } = {},
 ): Promise<SimCluster> {
   const cluster = new SimCluster({ seed: 1, nodes: 3, ...options });
   const numbers = cluster.numbers().slice(0, members);
@@ -68,7 +68,9 @@ async function oldCluster(
     ...topic,
   ]);
   await cluster.until(() => levels(cluster).every((level) => level === OLD_LEVEL), 10_000, 'the old level');
-  await cluster.wait(Promise.all(numbers.map((number) => cluster.stop(number))));
+  await cluster.run(100);
+  if (isKilled) for (const number of numbers) cluster.powerLoss(number);
+  else await cluster.wait(Promise.all(numbers.map((number) => cluster.stop(number))));
   return cluster;
 }
 
@@ -156,6 +158,16 @@ it.each([
   if (returns) await startOlder(cluster, 3);
   await cluster.run(10_000);
   expect(new Set(levels(cluster))).toEqual(new Set([level]));
+});
+
+it('admits no client while its log is unconfirmed after a power loss', async () => {
+  const cluster = await oldCluster({}, { isKilled: true });
+  const { node } = await cluster.wait(cluster.start(1));
+  await cluster.run(5000);
+  expect([node.image().clusterId, node.clients.admits('kafka', 'client')]).toEqual([null, false]);
+  expect((await get(cluster, 1, '/readyz')).body).toContain('no connection to nodes 2 and 3');
+  await cluster.startAll();
+  expect(new Set(levels(cluster))).toEqual(new Set([FLOOR_LEVEL]));
 });
 
 it('skips ids in the batch of the raise if the election called for it', () => {

@@ -8,13 +8,12 @@ import { FLOOR_LEVEL } from '../../../src/platform/feature-level/index.ts';
 import { until } from '../deadline.ts';
 import { complaints, NumberedProducer } from '../numbered-producer.ts';
 import { readAll } from '../stock-client.ts';
-import { CURRENT_BUILD, RELEASES, resolveBuild } from './builds.ts';
+import { CURRENT_BUILD, lastRelease, resolveBuild } from './builds.ts';
 import { NODES, TIMEOUT_MS, withMixedCluster } from './mixed-cluster.ts';
 import type { MixedCluster } from './mixed-cluster.ts';
 
-const release = resolveBuild(process.argv[2] ?? RELEASES.at(-1));
-const floorRelease =
-  process.argv[2] === undefined ? release : resolveBuild(process.env.RELEASE ?? RELEASES[FLOOR_LEVEL - 1]);
+const floorRelease = lastRelease();
+const release = resolveBuild(process.argv[2] ?? floorRelease);
 const level = Number(process.argv[3] ?? 2);
 const TOPIC = 'load';
 const PARTITIONS = 3;
