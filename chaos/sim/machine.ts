@@ -55,6 +55,8 @@ export class Machine implements NetworkMachine {
   readonly clock: MachineClock;
   readonly disk: SimDisk;
   readonly log = new MachineLog();
+  /** The heap of the processes that start from here on. Undefined: unknown, so that no memory limit applies. */
+  oldSpaceBytes: number | undefined;
   /** Exits so far, oldest first. */
   readonly exits: Exit[] = [];
   /** Called when a process has ended itself; a supervisor may start the next from a later event. */
@@ -138,7 +140,12 @@ export class Machine implements NetworkMachine {
       disk: new SimDiskPort(life, this.disk, this),
       keyValues: new SimKeyValueOpener(life, this.#stores),
       network: this.#network.port(life, this),
-      host: new SimHost(life, `${this.name}-boot-${this.#boots}`, (code, reason) => this.#exited(label, code, reason)),
+      host: new SimHost(
+        life,
+        `${this.name}-boot-${this.#boots}`,
+        (code, reason) => this.#exited(label, code, reason),
+        this.oldSpaceBytes,
+      ),
       log: new SimLogSink(life, this.log, {}),
       patterns: new SimPatterns(),
       cron: new SimCron(),

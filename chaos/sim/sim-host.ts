@@ -6,9 +6,11 @@ import type { Life } from './life.ts';
 export class SimHost implements Host {
   readonly #life: Life;
   readonly #bootId: string;
+  readonly #oldSpaceBytes: number | undefined;
   readonly #onExit: (code: number, reason: string) => void;
 
-  constructor(life: Life, bootId: string, onExit: (code: number, reason: string) => void) {
+  constructor(life: Life, bootId: string, onExit: (code: number, reason: string) => void, oldSpaceBytes?: number) {
+    this.#oldSpaceBytes = oldSpaceBytes;
     this.#life = life;
     this.#bootId = bootId;
     this.#onExit = onExit;
@@ -21,6 +23,10 @@ export class SimHost implements Host {
   /** Always the same: memory is not simulated. */
   residentBytes(): number {
     return 64 * 1024 * 1024;
+  }
+
+  oldSpaceBytes(): number | undefined {
+    return this.#oldSpaceBytes;
   }
 
   /** One hundredth of the virtual time. */

@@ -11,7 +11,7 @@ export { SETTINGS } from './settings.ts';
 export { reportedSettings } from './reported-settings.ts';
 export { retentionInForce, withRetentionInForce } from './retention.ts';
 export { removalWarnings, settingWarnings } from './setting-warnings.ts';
-export { memoryBudget } from './memory-budget.ts';
+export { memoryBudget, stateBytes } from './memory-budget.ts';
 export type { ProtocolConfig } from './listeners.ts';
 export {
   enabledProtocols,

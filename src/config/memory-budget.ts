@@ -9,6 +9,12 @@ import type { SettingKey } from './settings.ts';
 const MIB = 1 << 20;
 /** Every share is at its ceiling from here on. Assumed when the host reports no limit. */
 const AMPLE_BYTES = 4096 * MIB;
+/** The heap of a node without any state. */
+const RUNTIME_BYTES = 32 * MIB;
+/** Of the rest of the old space. Requests in progress and garbage need the remainder. */
+const STATE_SHARE = 0.75;
+/** A node always has room for a few topics, however small its heap. */
+const STATE_BYTES_MIN = 8 * MIB;
 
 /** All in bytes. */
 export interface MemoryBudget {
@@ -48,4 +54,15 @@ export function memoryBudget(config: Pick<NodeConfig, 'settings'>, host: Host): 
     compactionKeys: share(16, 64),
     heapRoom: share(8, 128),
   };
+}
+
+/** Memory for the state that clients create; see docs/internals/state-memory.md. Undefined if the heap's size is unknown. */
+export function stateBytes(config: Pick<NodeConfig, 'settings'>, host: Host): number | undefined {
+  const oldSpace = host.oldSpaceBytes?.();
+  if (oldSpace === undefined) return undefined;
+  const { total, ...shares } = memoryBudget(config, host);
+  const buffers = Object.values(shares).reduce((sum, bytes) => sum + bytes, 0);
+  // Buffers that the operator has sized may add up to more than the budget, since they are rarely all full.
+  const unshared = Math.max(total - buffers, (total * 5) / 16);
+  return Math.floor(Math.max(STATE_BYTES_MIN, Math.min(unshared, (oldSpace - RUNTIME_BYTES) * STATE_SHARE)));
 }

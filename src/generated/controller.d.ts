@@ -401,6 +401,9 @@ export namespace flotilla {
             /** ReportedSettings anonymous. */
             anonymous: flotilla.controller.Setting.$Properties[];
 
+            /** ReportedSettings stateBytes. */
+            stateBytes: number;
+
             /**
              * Encodes the specified ReportedSettings message. Does not implicitly {@link flotilla.controller.ReportedSettings.verify|verify} messages.
              * @param message ReportedSettings message or plain object to encode
@@ -436,6 +439,9 @@ export namespace flotilla {
 
                 /** ReportedSettings anonymous */
                 anonymous?: (flotilla.controller.Setting.$Properties[]|null);
+
+                /** ReportedSettings stateBytes */
+                stateBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -641,6 +647,9 @@ export namespace flotilla {
             /** Heartbeat settings. */
             settings?: (flotilla.controller.ReportedSettings.$Properties|null);
 
+            /** Heartbeat stateBytes. */
+            stateBytes: number;
+
             /**
              * Encodes the specified Heartbeat message. Does not implicitly {@link flotilla.controller.Heartbeat.verify|verify} messages.
              * @param message Heartbeat message or plain object to encode
@@ -694,6 +703,9 @@ export namespace flotilla {
 
                 /** Heartbeat settings */
                 settings?: (flotilla.controller.ReportedSettings.$Properties|null);
+
+                /** Heartbeat stateBytes */
+                stateBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -578,6 +578,7 @@ export const flotilla = $root.flotilla = (() => {
             ReportedSettings.prototype.retention = $util.emptyArray;
             ReportedSettings.prototype.guards = $util.emptyArray;
             ReportedSettings.prototype.anonymous = $util.emptyArray;
+            ReportedSettings.prototype.stateBytes = 0;
             ReportedSettings.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -597,6 +598,8 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.anonymous != null && message.anonymous.length)
                     for (let i = 0; i < message.anonymous.length; ++i)
                         $root.flotilla.controller.Setting.encode(message.anonymous[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                if (message.stateBytes != null && $Object.hasOwnProperty.call(message, "stateBytes") && (typeof message.stateBytes === "object" ? message.stateBytes.low || message.stateBytes.high : message.stateBytes !== 0))
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.stateBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -609,7 +612,7 @@ export const flotilla = $root.flotilla = (() => {
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message;
+                let end, message, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -659,6 +662,15 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.anonymous && message.anonymous.length))
                                 message.anonymous = [];
                             message.anonymous.push($root.flotilla.controller.Setting.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.stateBytes = value;
+                            else
+                                delete message.stateBytes;
                             continue;
                         }
                     }
@@ -947,6 +959,7 @@ export const flotilla = $root.flotilla = (() => {
             Heartbeat.prototype.hasUncheckedLogs = false;
             Heartbeat.prototype.diskAtFloor = false;
             Heartbeat.prototype.settings = null;
+            Heartbeat.prototype.stateBytes = 0;
             Heartbeat.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -974,6 +987,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 9, wireType 0 =*/72).bool(message.diskAtFloor);
                 if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
                     $root.flotilla.controller.ReportedSettings.encode(message.settings, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
+                if (message.stateBytes != null && $Object.hasOwnProperty.call(message, "stateBytes") && (typeof message.stateBytes === "object" ? message.stateBytes.low || message.stateBytes.high : message.stateBytes !== 0))
+                    writer.uint32(/* id 21, wireType 0 =*/168).uint64(message.stateBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1091,6 +1106,15 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.settings = $root.flotilla.controller.ReportedSettings.decode(reader, reader.size(), $undefined, _depth + 1, message.settings);
+                            continue;
+                        }
+                    case 21: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.stateBytes = value;
+                            else
+                                delete message.stateBytes;
                             continue;
                         }
                     }

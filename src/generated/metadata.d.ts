@@ -918,6 +918,9 @@ export namespace flotilla {
             /** NodeSettings anonymous. */
             anonymous: flotilla.metadata.Config.$Properties[];
 
+            /** NodeSettings stateBytes. */
+            stateBytes: number;
+
             /**
              * Encodes the specified NodeSettings message. Does not implicitly {@link flotilla.metadata.NodeSettings.verify|verify} messages.
              * @param message NodeSettings message or plain object to encode
@@ -959,6 +962,9 @@ export namespace flotilla {
 
                 /** NodeSettings anonymous */
                 anonymous?: (flotilla.metadata.Config.$Properties[]|null);
+
+                /** NodeSettings stateBytes */
+                stateBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1315,6 +1315,7 @@ export const flotilla = $root.flotilla = (() => {
             NodeSettings.prototype.follows = $util.emptyArray;
             NodeSettings.prototype.differs = $util.emptyArray;
             NodeSettings.prototype.anonymous = $util.emptyArray;
+            NodeSettings.prototype.stateBytes = 0;
             NodeSettings.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1340,6 +1341,8 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.anonymous != null && message.anonymous.length)
                     for (let i = 0; i < message.anonymous.length; ++i)
                         $root.flotilla.metadata.Config.encode(message.anonymous[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.stateBytes != null && $Object.hasOwnProperty.call(message, "stateBytes") && (typeof message.stateBytes === "object" ? message.stateBytes.low || message.stateBytes.high : message.stateBytes !== 0))
+                    writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.stateBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1352,7 +1355,7 @@ export const flotilla = $root.flotilla = (() => {
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message;
+                let end, message, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -1418,6 +1421,15 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.anonymous && message.anonymous.length))
                                 message.anonymous = [];
                             message.anonymous.push($root.flotilla.metadata.Config.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.stateBytes = value;
+                            else
+                                delete message.stateBytes;
                             continue;
                         }
                     }

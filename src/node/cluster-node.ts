@@ -14,12 +14,13 @@ import type { NodeId, Voter } from '../../raft/index.ts';
 import { Scheduler } from '../../storage/index.ts';
 import { serveController } from '../cluster/controller/index.ts';
 import type { BrokerLifecycle, Controller, ControllerClient, CommandPort } from '../cluster/controller/index.ts';
+import { StateMemory } from '../cluster/memory/index.ts';
 import { MetadataHistory } from '../cluster/metadata-log/index.ts';
 import type { MetadataGroup, Bootstrap, StartupRepair } from '../cluster/metadata-log/index.ts';
 import { emptyImage, HeldNames, ImageWaiters } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { NodeServing } from '../cluster/serving/index.ts';
-import { memoryBudget } from '../config/index.ts';
+import { memoryBudget, stateBytes } from '../config/index.ts';
 import type { Coordinators } from '../coordinators/index.ts';
 import {
   ControllerRequests,
@@ -85,6 +86,7 @@ import { VoterDiscovery } from './voter-discovery.ts';
 
 export class ClusterNode implements NodeParts {
   readonly options: ClusterNodeOptions;
+  readonly memory: StateMemory;
   readonly controller: Controller;
   readonly transport: PeerTransport;
   readonly rpc: Rpc;
@@ -152,6 +154,7 @@ export class ClusterNode implements NodeParts {
     this.options = options;
     const { config, ports, store, incarnation } = options;
     const self: Voter = { node: config.node, directory: store.identity.directory };
+    this.memory = new StateMemory(stateBytes(config, ports.host));
     this.owner = { self, incarnation, random: ports.random };
     this.history = new MetadataHistory(
       ports.disk,

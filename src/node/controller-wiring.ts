@@ -40,6 +40,7 @@ export function registration(
   config: NodeConfig,
   store: Store,
   incarnation: Incarnation,
+  stateBytes: number | undefined,
 ): Omit<RegisterBroker, 'kind' | 'found'> {
   const listeners = config.listeners.map(({ name, advertised }) => ({ name, ...advertised }));
   return {
@@ -51,7 +52,7 @@ export function registration(
     peer: config.peer.advertised,
     admin: config.admin.advertised,
     rack: config.rack,
-    settings: reportedSettings(config),
+    settings: { ...reportedSettings(config), ...(stateBytes !== undefined && { stateBytes }) },
     levels: THIS_SOFTWARE,
     ...(config.machine !== config.node && { machine: config.machine }),
     knownIncarnations: [store.standing.registered, ...store.standing.attempted].filter((known) => known !== null),

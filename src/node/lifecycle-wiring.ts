@@ -24,7 +24,7 @@ export function makeLifecycle(parts: NodeParts): BrokerLifecycle {
   const { config, ports, store, incarnation } = parts.options;
   return new BrokerLifecycle(
     {
-      registration: registration(config, store, incarnation),
+      registration: registration(config, store, incarnation, parts.memory.stateBytes),
       client: parts.client,
       clock: ports.clock,
       sink: ports.log,

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../raft/index.ts';
 import type { BrokerLifecycle, Controller, ControllerClient, CommandPort } from '../cluster/controller/index.ts';
+import type { StateMemory } from '../cluster/memory/index.ts';
 import type { MetadataGroup, MetadataHistory, Bootstrap, StartupRepair } from '../cluster/metadata-log/index.ts';
 import type { ImageWaiters, MetadataImage } from '../cluster/metadata/index.ts';
 import type { NodeServing } from '../cluster/serving/index.ts';
@@ -41,6 +42,7 @@ import type { VoterDiscovery } from './voter-discovery.ts';
 
 export interface NodeParts {
   readonly options: ClusterNodeOptions;
+  readonly memory: StateMemory;
   readonly controller: Controller;
   readonly transport: PeerTransport;
   readonly rpc: Rpc;

@@ -23,6 +23,8 @@ export interface ReportedSettings {
   readonly retention: SettingValues;
   readonly guards: readonly Guard[];
   readonly anonymous: PortAccess;
+  /** Its memory for the state that clients create. Absent: unknown. */
+  readonly stateBytes?: number;
 }
 
 export interface NodeSettings extends ReportedSettings {

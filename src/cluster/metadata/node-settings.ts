@@ -76,6 +76,7 @@ interface ReportMessage {
   readonly retention?: Entry[] | null;
   readonly guards?: string[] | null;
   readonly anonymous?: Entry[] | null;
+  readonly stateBytes?: number | null;
 }
 
 interface SettingsMessage extends ReportMessage {
@@ -87,17 +88,26 @@ const writeValues = (values: Values): Entry[] => Object.entries(values).map(([ke
 const readValues = (entries: readonly Entry[] | null | undefined): Values =>
   Object.fromEntries((entries ?? []).map(({ key, value }) => [key ?? '', value ?? '']));
 
-export function writeReportedSettings({ values, retention, guards, anonymous }: ReportedSettings): ReportMessage {
+export function writeReportedSettings(settings: ReportedSettings): ReportMessage {
+  const { values, retention, guards, anonymous, stateBytes } = settings;
   return {
     values: writeValues(values),
     retention: writeValues(retention),
     guards: [...guards],
     anonymous: writeValues(anonymous),
+    stateBytes: stateBytes ?? null,
   };
 }
 
-export function readReportedSettings({ values, retention, guards, anonymous }: ReportMessage): ReportedSettings {
+export function readReportedSettings({
+  values,
+  retention,
+  guards,
+  anonymous,
+  stateBytes,
+}: ReportMessage): ReportedSettings {
   return {
+    ...(stateBytes ? { stateBytes } : {}),
     values: readValues(values),
     retention: readValues(retention),
     guards: (guards ?? []).filter((guard): guard is Guard => Object.hasOwn(GUARDS, guard)),

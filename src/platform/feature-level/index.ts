@@ -4,7 +4,7 @@
  *
  * Each level below lists the stored formats that it adds. These are written at any level, because older releases ignore them: a
  * sync barrier's base sequence, the saved state `producers-expired`, the end offset in a producer's row, a queue's totals of
- * forwarded messages by cause, and the record headers `routing.bcc` and `stomp-timestamp`.
+ * forwarded messages by cause, a node's state memory in its settings, and the record headers `routing.bcc` and `stomp-timestamp`.
  */
 import { VERSION } from '../../version.ts';
 

@@ -13,6 +13,10 @@ export interface Host {
   residentBytes(): number;
   /** Memory that the process may use, in bytes. Absent: unlimited. */
   memoryLimitBytes?(): number;
+  /** Size of V8's old space in bytes. The process dies when its live objects exceed it. Absent or undefined: unknown. */
+  oldSpaceBytes?(): number | undefined;
+  /** Bytes of the heap in use, with garbage that is not yet collected. Absent in the simulator. */
+  heapUsedBytes?(): number;
   /** Seconds of CPU this process used (user and system). */
   cpuSeconds(): number;
   /** Seconds for which the event loop's thread was ready to run but had no core. Absent or null: unknown. */

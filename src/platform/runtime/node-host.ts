@@ -4,6 +4,7 @@ import { totalmem } from 'node:os';
 import type { Host } from '../ports/index.ts';
 import { coreWaitSeconds, throttledSeconds } from './cpu-limit.ts';
 import { describeRuntime } from './node-release.ts';
+import { oldSpaceBytes } from './old-space.ts';
 
 const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id';
 
@@ -29,6 +30,16 @@ export class NodeHost implements Host {
     // Without a cgroup limit this is 0 or a huge number.
     const constrained = process.constrainedMemory();
     return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+  }
+
+  oldSpaceBytes(): number {
+    const { heap_size_limit: limit } = process.getBuiltinModule('node:v8').getHeapStatistics();
+    const flags = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
+    return oldSpaceBytes(limit, this.memoryLimitBytes(), flags);
+  }
+
+  heapUsedBytes(): number {
+    return process.getBuiltinModule('node:v8').getHeapStatistics().used_heap_size;
   }
 
   cpuSeconds(): number {

@@ -140,6 +140,7 @@ function readHeartbeat(message: flotilla.controller.Heartbeat.$Properties): Brok
     ...(message.diskAtFloor === true && { diskAtFloor: true }),
     ...uncheckedFlag(message),
     ...(message.settings && { settings: readReportedSettings(message.settings) }),
+    ...(message.stateBytes ? { stateBytes: message.stateBytes } : {}),
   };
 }
 

@@ -46,4 +46,6 @@ export interface BrokerHeartbeat extends BrokerLife {
   readonly hasUncheckedLogs?: boolean;
   /** Sent while its registration lacks them. */
   readonly settings?: ReportedSettings;
+  /** Always sent, because the controller's image may come from a release that drops it. */
+  readonly stateBytes?: number;
 }

@@ -235,6 +235,7 @@ export class BrokerLifecycle {
       ...(this.#ports.space?.isAtFloor() === true && { diskAtFloor: true }),
       ...(this.#ports.hasUncheckedLogs?.() === true && { hasUncheckedLogs: true }),
       ...(lacksSettings && settings && { settings }),
+      ...(settings?.stateBytes !== undefined && { stateBytes: settings.stateBytes }),
     };
     const began = clock.now();
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');

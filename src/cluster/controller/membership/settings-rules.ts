@@ -56,12 +56,15 @@ function settingsSet({ node, incarnation }: Broker, settings: NodeSettings): Met
   return { kind: 'broker-settings-set', node, incarnation, settings };
 }
 
-/** A node whose registration lacks its settings sends them with a heartbeat. */
-export function lateSettings(image: MetadataImage, { node, incarnation, settings }: BrokerHeartbeat): MetadataRecord[] {
-  if (settings === undefined) return [];
+/** A node whose registration lacks its settings, or its state memory, sends them with a heartbeat. */
+export function lateSettings(image: MetadataImage, heartbeat: BrokerHeartbeat): MetadataRecord[] {
+  const { node, incarnation, settings, stateBytes } = heartbeat;
   const broker = image.brokers.get(node);
-  if (broker?.incarnation !== incarnation || broker.settings !== undefined) return [];
-  return [settingsSet(broker, { ...settings, follows: [], differs: [] })];
+  if (broker?.incarnation !== incarnation) return [];
+  if (broker.settings === undefined)
+    return settings === undefined ? [] : [settingsSet(broker, { ...settings, follows: [], differs: [] })];
+  if (stateBytes === undefined || stateBytes === broker.settings.stateBytes) return [];
+  return [settingsSet(broker, { ...broker.settings, stateBytes })];
 }
 
 function changesComparison(record: MetadataRecord): boolean {

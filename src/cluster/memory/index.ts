@@ -1,0 +1,6 @@
+/** Limits on the state that clients can make a node remember. See docs/internals/state-memory.md. */
+export { describeNames } from './common-prefix.ts';
+export { clusterLimit, kindLimit, mebibytes, memoryRemedy, nodeLimit, noMemoryFor, STATE_KINDS } from './kinds.ts';
+export type { StateKind } from './kinds.ts';
+export { StateMemory, WARNING_SHARE } from './state-memory.ts';
+export type { KindUsage, UsageSource } from './state-memory.ts';

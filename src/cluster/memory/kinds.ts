@@ -1,0 +1,111 @@
+/**
+ * The kinds of state that clients can make a node remember: what an item costs, and the kind's share of the node's state memory.
+ * See docs/internals/state-memory.md.
+ */
+import type { NodeId } from '../../../raft/index.ts';
+import type { MetadataImage } from '../metadata/index.ts';
+
+const KIB = 1024;
+
+interface KindDefinition {
+  /** Completes "no memory for more …". */
+  readonly label: string;
+  /** Of the state memory. The shares add up to 1. */
+  readonly share: number;
+  /** Bytes of heap for each item. */
+  readonly costs: Readonly<Record<string, number>>;
+  /** How to free some. */
+  readonly remedy: string;
+}
+
+export const STATE_KINDS = {
+  replicas: {
+    label: 'topics and queues',
+    share: 0.55,
+    // Every node pays for `topic` and `partition`. A node with a replica also pays for that.
+    costs: { topic: 4 * KIB, partition: KIB, topicReplica: 20 * KIB, queueReplica: 56 * KIB },
+    remedy: 'use fewer partitions, delete unused topics or queues, add nodes',
+  },
+  groups: {
+    label: 'groups and offsets',
+    share: 0.15,
+    costs: { group: 1400, offset: 330 },
+    remedy: 'delete unused groups',
+  },
+  producers: {
+    label: 'producers',
+    share: 0.1,
+    costs: { producer: 512, abortedTransaction: 56 },
+    remedy: 'reuse producers',
+  },
+  transactions: {
+    label: 'transactional ids',
+    share: 0.03,
+    costs: { transactionalId: 350 },
+    remedy: 'reuse transactional ids',
+  },
+  schedules: {
+    label: 'schedules',
+    share: 0.03,
+    costs: { schedule: 4608 },
+    remedy: 'delete unused schedules',
+  },
+  deduplication: {
+    label: 'deduplication ids',
+    share: 0.04,
+    costs: { id: 96 },
+    remedy: 'shorten the deduplication window',
+  },
+  routing: {
+    label: 'exchanges, bindings and policies',
+    share: 0.05,
+    // For each byte of `RoutingTable.bytes`.
+    costs: { tableByte: 7 },
+    remedy: 'delete unused bindings, queues or exchanges',
+  },
+  schemas: {
+    label: 'schemas',
+    share: 0.03,
+    // For each byte of `SchemaState.bytes`.
+    costs: { registryByte: 2 },
+    remedy: 'delete unused subjects permanently',
+  },
+  security: {
+    label: 'users, ACLs and quotas',
+    share: 0.02,
+    costs: { entry: 512, character: 2 },
+    remedy: 'delete unused users, ACLs or quotas',
+  },
+} as const satisfies Record<string, KindDefinition>;
+
+export type StateKind = keyof typeof STATE_KINDS;
+
+/** A kind's limit in bytes on a node with this much state memory. An unknown size limits nothing. */
+export function kindLimit(stateBytes: number | undefined, kind: StateKind): number {
+  return stateBytes === undefined ? Infinity : Math.floor(stateBytes * STATE_KINDS[kind].share);
+}
+
+export function nodeLimit({ brokers }: Pick<MetadataImage, 'brokers'>, node: NodeId, kind: StateKind): number {
+  return kindLimit(brokers.get(node)?.settings?.stateBytes, kind);
+}
+
+/** The limit of the smallest registered node, fenced or not. It applies to state that any node may have to hold. */
+export function clusterLimit(image: Pick<MetadataImage, 'brokers'>, kind: StateKind): number {
+  let limit = Infinity;
+  for (const node of image.brokers.keys()) limit = Math.min(limit, nodeLimit(image, node, kind));
+  return limit;
+}
+
+export function mebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+}
+
+export function memoryRemedy(kind: StateKind): string {
+  return `${STATE_KINDS[kind].remedy}, or give the nodes more memory`;
+}
+
+/** The message of a refusal, for every protocol. */
+export function noMemoryFor(kind: StateKind, limit: number, node?: NodeId): string {
+  const where = node === undefined ? '' : ` on node ${node}`;
+  return `no memory for more ${STATE_KINDS[kind].label}${where} (limit ${mebibytes(limit)}): ${memoryRemedy(kind)}`;
+}

@@ -1,0 +1,52 @@
+/** One node's state memory: its limits, and the usage that the node's parts report for metrics and warnings. */
+import { kindLimit } from './kinds.ts';
+import type { StateKind } from './kinds.ts';
+
+/** Operators are warned from this share of a limit. */
+export const WARNING_SHARE = 0.8;
+
+export interface UsageSource {
+  /** What is charged. Called for every scrape, so it must be cheap. */
+  bytes(): number;
+  /** What has grown, such as `9000 groups, most named "app-*"`. Called only for a warning, so it may scan. */
+  describe(): string;
+  /** Where growth is refused, if not at this node's share. */
+  limit?(): number;
+}
+
+export interface KindUsage {
+  readonly kind: StateKind;
+  readonly bytes: number;
+  /** Null: unlimited. */
+  readonly limitBytes: number | null;
+  /** What has grown. Null below {@link WARNING_SHARE}. */
+  readonly grown: string | null;
+}
+
+export class StateMemory {
+  /** Undefined: unknown, which limits nothing. */
+  readonly stateBytes: number | undefined;
+  readonly #sources = new Map<StateKind, UsageSource>();
+
+  constructor(stateBytes?: number) {
+    this.stateBytes = stateBytes;
+  }
+
+  /** In bytes; Infinity if unknown. */
+  limit(kind: StateKind): number {
+    return kindLimit(this.stateBytes, kind);
+  }
+
+  /** A kind has one source. */
+  report(kind: StateKind, source: UsageSource): void {
+    this.#sources.set(kind, source);
+  }
+
+  usage(): readonly KindUsage[] {
+    return [...this.#sources].map(([kind, source]) => {
+      const [bytes, limit] = [source.bytes(), source.limit?.() ?? this.limit(kind)];
+      const grown = bytes > 0 && bytes >= limit * WARNING_SHARE ? source.describe() : null;
+      return { kind, bytes, limitBytes: Number.isFinite(limit) ? limit : null, grown };
+    });
+  }
+}

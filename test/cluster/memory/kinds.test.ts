@@ -1,0 +1,47 @@
+/** The size of a node's state memory, and its division among the kinds. */
+import { expect, it } from 'vitest';
+import { clusterLimit, describeNames, STATE_KINDS, StateMemory } from '../../../src/cluster/memory/index.ts';
+import { stateBytes } from '../../../src/config/index.ts';
+import { oldSpaceBytes } from '../../../src/platform/runtime/old-space.ts';
+
+const MIB = 2 ** 20;
+
+it('divides all of the state memory', () => {
+  expect(Object.values(STATE_KINDS).reduce((sum, { share }) => sum + share, 0)).toBeCloseTo(1);
+});
+
+it.each([
+  [160, '--max-old-space-size=64', 64],
+  [608, '--max_old_space_size=64 --expose-gc --max-old-space-size=512', 512],
+  [1120, '--max-old-space-size=64 --max-old-space-size-percentage=50', 1024],
+  [1216, '--max-semi-space-size=64', 1024],
+  [4288, '', 4096],
+  [256, '', 224],
+])('finds the old space in a heap of %i MiB with the flags "%s"', (limit, flags, expected) => {
+  expect(oldSpaceBytes(limit * MIB, 2048 * MIB, flags)).toBe(expected * MIB);
+});
+
+it('takes the smaller of the old space and the budget, and nothing if the old space is unknown', () => {
+  const of = (budget, old) =>
+    stateBytes({ settings: [] }, { memoryLimitBytes: () => budget * MIB, oldSpaceBytes: () => old && old * MIB });
+  expect([of(512, 4096), of(4096, 64), of(256, undefined)]).toEqual([160 * MIB, 24 * MIB, undefined]);
+});
+
+it('limits the cluster by its smallest node of known size', () => {
+  const image = (...sizes) => ({
+    brokers: new Map(sizes.map((size, node) => [node, { settings: { stateBytes: size } }])),
+  });
+  expect(clusterLimit(image(2000, undefined, 1000), 'producers')).toBe(100);
+  expect(clusterLimit(image(undefined), 'producers')).toBe(Infinity);
+});
+
+it('names what has grown from 80% of a limit', () => {
+  const memory = new StateMemory(1000);
+  const names = ['billing', 'web', ...Array.from({ length: 20 }, (_, index) => `app-${100 + index}`)];
+  let bytes = 79;
+  memory.report('producers', { bytes: () => bytes, describe: () => describeNames(names.length, 'ids', names) });
+  expect(memory.usage()).toEqual([{ kind: 'producers', bytes: 79, limitBytes: 100, grown: null }]);
+  bytes = 80;
+  expect(memory.usage()[0].grown).toBe('22 ids, most named "app-*"');
+  expect(describeNames(3, 'ids', ['a', 'b', 'c'])).toBe('3 ids');
+});
