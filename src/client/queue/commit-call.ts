@@ -177,7 +177,7 @@ export class CommitCall {
   }
 
   #nextBody({ id, sequence }: CommitSession, route: CommitRoute): Encodable<typeof API.request> {
-    const sends = route.sends.map(({ topic, partition = -1, timestamp = -1, key, value, headers = [] }, at) => {
+    const sends = route.sends.map(({ topic, partition, timestamp = -1, key, value, headers = [] }, at) => {
       const isPlaced = this.#request.sends[at]?.partition === undefined;
       return { topic, partition, isPlaced, timestamp, key, value, headers };
     });
