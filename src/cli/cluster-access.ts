@@ -330,8 +330,8 @@ export class ClusterAccess {
       if (!(error instanceof ClientError)) throw error;
       throw new CliError(
         EXIT.unreachable,
-        `node ${node} is running, but has not joined its cluster`,
-        'start a majority of the voters. After `flotilla cluster rescue`, apply the plan on every machine and start all survivors',
+        `node ${node} is running, but has not joined its cluster. After a rescue, the plan must be applied on every machine`,
+        'start a majority of the voters, or all survivors of the rescue',
         { cause: error },
       );
     }

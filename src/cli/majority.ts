@@ -86,6 +86,12 @@ export class MajorityWatch {
     return this.#outage !== null;
   }
 
+  /** The voters that are missing. Empty while there is a majority. */
+  async missing(): Promise<readonly number[]> {
+    await this.#diagnosing;
+    return this.#outage?.missing ?? [];
+  }
+
   /** Lines for the top of a table, since a redraw wipes the notice. Empty while there is a majority. */
   async heading(): Promise<string> {
     await this.#diagnosing;

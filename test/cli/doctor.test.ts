@@ -1,6 +1,6 @@
 /** `doctor` names the cause behind its findings. */
 import { expect, it } from 'vitest';
-import { diagnose } from '../../src/cli/commands/doctor-causes.ts';
+import { diagnose, withoutMajority } from '../../src/cli/commands/doctor-causes.ts';
 import { doctorText } from '../../src/cli/commands/doctor-text.ts';
 import { checkHealth } from '../../src/operations/index.ts';
 import { cannedStatus } from '../protocols/http/canned-view.ts';
@@ -72,4 +72,11 @@ it.each([
   const fix = expect.stringContaining(wayOut);
   expect(diagnosis.findings.map((each) => each.fix)).toEqual([fix, findings[1].fix, findings[2].fix]);
   expect(checkHealth({ verdict: 'unavailable', reasons: [], controller }).fix).toContain(wayOut.replace(' 2', ''));
+});
+
+it('names the rescue for missing voters also when no status can be read', () => {
+  const found = [error('addresses', 1), error('addresses', 2), error('health', null)];
+  const rescue = expect.stringMatching(/^start or reconnect nodes 2 and 3; .*flotilla cluster rescue/);
+  expect(withoutMajority([2, 3], found).map(({ fix }) => fix)).toEqual(['set advertised.host', rescue, rescue]);
+  expect(withoutMajority([], found)).toEqual(found);
 });

@@ -97,3 +97,12 @@ export function diagnose(observation: Observation | null, findings: readonly Fin
     findings: findings.map((each) => explained.get(each) ?? each),
   };
 }
+
+/** For when no status can be read, and only the Kafka port has said that a majority is `missing`. */
+export function withoutMajority(missing: readonly number[], findings: readonly Finding[]): readonly Finding[] {
+  if (missing.length === 0) return findings;
+  const fix = `start or reconnect ${nodesText(missing)}; ${IF_MAJORITY_IS_LOST}`;
+  const follows = ({ check, node, severity }: Finding): boolean =>
+    severity === 'error' && (check === 'health' || (check === 'addresses' && node !== null && missing.includes(node)));
+  return findings.map((each) => (follows(each) ? { ...each, fix } : each));
+}

@@ -19,7 +19,7 @@ import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { forbiddenTopic } from '../placement/hidden.ts';
 import { readPlacement } from '../placement/layout.ts';
-import { diagnose } from './doctor-causes.ts';
+import { diagnose, withoutMajority } from './doctor-causes.ts';
 import type { Observation } from './doctor-causes.ts';
 import { doctorText } from './doctor-text.ts';
 import type { DoctorReport } from './doctor-text.ts';
@@ -112,7 +112,8 @@ function withAddresses({ access }: CliContext, failure: CliError): CliError {
   return new CliError(
     failure.exitCode,
     `no node responded at ${access.bootstrap.join(', ')}: ${failure.message}`,
-    'check that the nodes are not frozen or overloaded, and that no firewall drops their packets; or raise --timeout',
+    'check that the nodes are not frozen or overloaded, and that no firewall drops their packets; or raise --timeout. ' +
+      `A secured node may not respond until a majority of the voters runs; ${IF_MAJORITY_IS_LOST}`,
     { cause: failure },
   );
 }
@@ -176,7 +177,9 @@ export async function doctor(context: CliContext, options: DoctorOptions): Promi
     checkQueues(checking, options),
     checkImports(checking),
   ]);
-  const report = grouped(cluster.observation, bySeverity([...reached, ...cluster.findings, ...checks.flat()]));
+  const found = bySeverity([...reached, ...cluster.findings, ...checks.flat()]);
+  const missing = cluster.observation === null ? await context.access.majority.missing() : [];
+  const report = grouped(cluster.observation, withoutMajority(missing, found));
   const { causes, consequences } = report;
   const cause = [...new Set(causes.map(({ message }) => message))].join('; ');
   const findings = report.findings.map((each) => (consequences.includes(each) ? { ...each, cause } : each));
