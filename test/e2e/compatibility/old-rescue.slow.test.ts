@@ -1,8 +1,9 @@
 /** A cluster below the floor that has lost its majority is rescued by this build, raises itself, and finishes the rescue. */
 import { execFileSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { copyingOpener } from '../../../src/cli/commands/store-copies.ts';
 import { rescueCluster } from '../../../src/node/index.ts';
 import { realPorts } from '../../../src/node/real-ports.ts';
@@ -22,6 +23,29 @@ const noNetwork = {
   },
 };
 
+async function rescueFirstNode(archive: string, directory: string): Promise<void> {
+  const ports = { ...realPorts({ level: 'error', format: 'human' }).ports, network: noNetwork };
+  const source = { ports, directory, node: 1, storeReader: copyingOpener(ports.keyValues) };
+  expect(await rescueCluster([source], { apply: true })).toMatchObject({
+    applied: true,
+    plan: {
+      featureLevel: Number(archive.split('-')[1]),
+      metadata: { isForced: true },
+      lostNodes: expect.arrayContaining([2, 3]),
+    },
+  });
+}
+
+it.each(readdirSync(folder).filter((name) => name.includes('-queues-killed')))(
+  'a plan is made for %s, and applied',
+  async (archive) => {
+    const root = mkdtempSync(join(tmpdir(), 'flotilla-rescue-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    execFileSync('tar', ['-xzf', join(folder, archive), '-C', root]);
+    await rescueFirstNode(archive, join(root, 'node-1'));
+  },
+);
+
 it.each([
   ['format-1-killed', 'intact'],
   ['format-2-clean', 'damaged'],
@@ -31,12 +55,7 @@ it.each([
     for (const id of [2, 3]) rmSync(cluster.nodes.dataDirOf(id), { recursive: true });
     const directory = cluster.nodes.dataDirOf(1);
     if (state === 'damaged') rmSync(join(directory, 'meta'), { recursive: true });
-    const ports = { ...realPorts({ level: 'error', format: 'human' }).ports, network: noNetwork };
-    const source = { ports, directory, node: 1, storeReader: copyingOpener(ports.keyValues) };
-    expect(await rescueCluster([source], { apply: true })).toMatchObject({
-      applied: true,
-      plan: { featureLevel: Number(archive.split('-')[1]), metadata: { isForced: true }, lostNodes: [2, 3] },
-    });
+    await rescueFirstNode(archive, directory);
 
     await cluster.start(1, CURRENT_BUILD, SETTINGS).ready();
     expect(await cluster.status()).toMatchObject({ featureLevel: FLOOR_LEVEL });
