@@ -18,7 +18,8 @@ export async function readTerms(log: ReplicaLog): Promise<readonly TermStart[]> 
 }
 
 async function readStart(log: ReplicaLog, known: TermStart): Promise<TermStart> {
-  const limit = { end: offset(known.start + 1), bytesMax: byteCount(1), atLeastOne: true, failsAtHole: true };
+  // The voters of a trimmed log are listed at its start, where any batch may be.
+  const limit = { end: log.logEnd, bytesMax: byteCount(1), atLeastOne: true, failsAtHole: true };
   try {
     const run = await log.read(offset(known.start), limit);
     const bytes = Buffer.concat(run.buffers);
