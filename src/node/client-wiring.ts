@@ -5,9 +5,9 @@ import { Coordinators } from '../coordinators/index.ts';
 import type { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { Security } from '../security/index.ts';
 import { ClientServer } from '../server/index.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { Needs } from './builder-context.ts';
 
-export function makeSecurity(parts: NodeParts): Security {
+export function makeSecurity(parts: Needs<'serving'>): Security {
   const { config, ports } = parts.options;
   return new Security(config.security, {
     ports,
@@ -18,7 +18,7 @@ export function makeSecurity(parts: NodeParts): Security {
   });
 }
 
-export function makeClients(parts: NodeParts): ClientServer {
+export function makeClients(parts: Needs<'security'>): ClientServer {
   const { config, ports } = parts.options;
   const { connectionsMax, connectionsPerAddressMax } = config.limits;
   const defaults = { 'max.connections': connectionsMax, 'max.connections.per.ip': connectionsPerAddressMax };
@@ -30,7 +30,10 @@ export function makeClients(parts: NodeParts): ClientServer {
   });
 }
 
-export function makeCoordinators(parts: NodeParts, producerIds: ProducerIds): Coordinators {
+export function makeCoordinators(
+  parts: Needs<'rpc' | 'hosting' | 'serving' | 'requests'>,
+  producerIds: ProducerIds,
+): Coordinators {
   const { config, ports } = parts.options;
   return new Coordinators({
     config,

@@ -56,6 +56,8 @@ import type { Security } from '../security/index.ts';
 import { LoadMonitor } from '../server/index.ts';
 import type { ClientServer } from '../server/index.ts';
 import { serveAutopilot } from './autopilot-wiring.ts';
+import { BuilderContext } from './builder-context.ts';
+import type { Completion } from './builder-context.ts';
 import { makeSecurity, makeClients, makeCoordinators } from './client-wiring.ts';
 import { makeController, makeControllerClient, commandPort } from './command-wiring.ts';
 import { mayForward } from './controller-wiring.ts';
@@ -104,6 +106,7 @@ export class ClusterNode implements NodeParts {
   readonly queueHoles: QueueHoles;
   readonly rescue: RescueWatch;
   readonly scrub: Scrubber;
+  readonly #context: BuilderContext;
   readonly #gaps: GapWriter;
   readonly backups: NodeBackups;
   readonly coordinators: Coordinators;
@@ -116,7 +119,7 @@ export class ClusterNode implements NodeParts {
   readonly halfMessages: NodeHalfMessages;
   readonly forwarding: Forwarding;
   readonly schemas: NodeServices['schemas'];
-  readonly mirrors = new LazyMirrors(this);
+  readonly mirrors: LazyMirrors;
   readonly ignoredOptions: IgnoredOptions;
   readonly heldNames = new HeldNames(() => this.options.ports.clock.now());
   readonly lifecycle: BrokerLifecycle;
@@ -153,6 +156,10 @@ export class ClusterNode implements NodeParts {
   constructor(options: ClusterNodeOptions) {
     this.options = options;
     const { config, ports, store, incarnation } = options;
+    const completion: Completion = { node: null };
+    const given = <Parts extends object>(parts: Parts): BuilderContext & Parts =>
+      Object.assign(new BuilderContext(this, completion), parts);
+    this.#context = given({});
     const self: Voter = { node: config.node, directory: store.identity.directory };
     this.memory = new StateMemory(stateBytes(config, ports.host));
     this.owner = { self, incarnation, random: ports.random };
@@ -168,60 +175,105 @@ export class ClusterNode implements NodeParts {
     const { writeBacklog } = memoryBudget(options.config, ports.host);
     this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send), writeBacklog);
     this.turns.mayGather = true;
-    this.replicas = new Replicas(ports.clock, this.turns, () => store.status().waitingBytes > writeBacklog);
-    this.transport = createPeerTransport(transportOptions(config, ports, store, incarnation), peerEvents(this));
-    this.transport.onRoom(() => this.replicas.onRoom());
+    const replicas = new Replicas(ports.clock, this.turns, () => store.status().waitingBytes > writeBacklog);
+    this.replicas = replicas;
+    const transport = createPeerTransport(
+      transportOptions(config, ports, store, incarnation),
+      peerEvents(given({ replicas })),
+    );
+    this.transport = transport;
+    transport.onRoom(() => replicas.onRoom());
     const life = { node: config.node, incarnation };
-    this.serving = makeServing(this, life);
-    this.rpc = makeRpc(this, life);
-    this.discovery = new VoterDiscovery(options, this.transport, this.rpc, () => connectPeers(this));
-    this.bootstrap = makeBootstrap(this, self);
-    this.versions = new FeatureLevels(options, this.transport, () => voterIds(this));
-    this.controller = makeController(this);
-    serveController(this.rpc, this.controller, (sender) => mayForward(this.image(), sender));
-    this.client = makeControllerClient(this, life);
-    this.requests = new ControllerRequests(life, this.client, ports.log);
-    this.hosting = makeHosting(this);
-    serveAutopilot(this);
-    this.repairs = makeRepairs(this);
-    this.startupRepair = makeStartupRepair(this, this.repairs, () => connectPeers(this));
-    this.backups = makeBackups(this);
+    const serving = makeServing(this.#context, life);
+    this.serving = serving;
+    const rpc = makeRpc(given({ transport }), life);
+    this.rpc = rpc;
+    this.discovery = new VoterDiscovery(options, transport, rpc, () => connectPeers(this));
+    this.bootstrap = makeBootstrap(this.#context, self);
+    this.versions = new FeatureLevels(options, transport, () => voterIds(this));
+    const controller = makeController(given({ rpc, transport, versions: this.versions }));
+    this.controller = controller;
+    serveController(rpc, controller, (sender) => mayForward(this.image(), sender));
+    const client = makeControllerClient(given({ rpc, controller }), life);
+    this.client = client;
+    this.requests = new ControllerRequests(life, client, ports.log);
+    const hosting = makeHosting(given({ rpc, replicas, serving, client, requests: this.requests, found: this.found }));
+    this.hosting = hosting;
+    serveAutopilot(given({ rpc, controller, hosting }));
+    const repairs = makeRepairs(given({ rpc, transport, hosting }));
+    this.repairs = repairs;
+    this.startupRepair = makeStartupRepair(given({ rpc, transport, hosting }), repairs, () => connectPeers(this));
+    this.backups = makeBackups(given({ rpc, hosting, replicas }));
     const image = (): MetadataImage => this.image();
-    this.queueEngine = makeQueueEngine(this);
+    const queueEngine = makeQueueEngine(given({ turns: this.turns, repairs }));
+    this.queueEngine = queueEngine;
     const { clock, log: sink } = ports;
-    const around = { self: life, client: this.client, clock, sink, hosting: this.hosting, image };
+    const around = { self: life, client, clock, sink, hosting, image };
     this.throttle = new SendThrottle(clock, replicationLimits(config.node, image), () => this.turns.onRoom());
     this.failed = new FailedReplicas({ ...around, fatal: (reason) => ports.host.exit(74, reason) });
     this.#gaps = new GapWriter({ ...around, beforeWrite: (partition) => this.coordinators.beforeGap(partition) });
-    const recovery = new GapRecovery({ ...around, store, rpc: this.rpc, repairs: this.repairs, gaps: this.#gaps });
+    const recovery = new GapRecovery({ ...around, store, rpc, repairs, gaps: this.#gaps });
     this.losses = new LossAcceptance({ ...around, store, recovery, waiters: this.waiters });
-    this.queueHoles = new QueueHoles({ ...around, recovery, rpc: this.rpc });
-    this.rescue = new RescueWatch(this, recovery);
-    this.quorums = makeQuorums(this, life);
+    const queueHoles = new QueueHoles({ ...around, recovery, rpc });
+    this.queueHoles = queueHoles;
+    this.rescue = new RescueWatch(given({ controller }), recovery);
+    this.quorums = makeQuorums(given({ hosting, rpc, transport, client, waiters: this.waiters }), life);
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
-    this.coordinators = makeCoordinators(this, producerIds);
-    const coordinatorOf = (groupId: string): NodeId | null => this.coordinators.groups.topic.leaderOf(groupId);
-    this.shares = new SharePartitions({ clock, sink, image, rpc: this.rpc, coordinatorOf, engine: this.queueEngine });
-    this.lifecycle = makeLifecycle(this);
-    this.security = makeSecurity(this);
-    this.queues = makeQueues(this, producerIds);
-    const context = { ...queueContext(this), security: this.security };
-    this.operations = new NodeOperations({ ...context, serving: this.serving });
-    this.halfMessages = makeHalfMessages(this);
-    this.routing = makeRouting(this);
-    this.forwarding = new Forwarding({ ...context, exchanges: this.routing.router }, this.rpc.allowanceMs);
-    this.schemas = lazySchemas(this);
-    this.clients = makeClients(this);
+    const coordinators = makeCoordinators(given({ rpc, hosting, serving, requests: this.requests }), producerIds);
+    this.coordinators = coordinators;
+    const coordinatorOf = (groupId: string): NodeId | null => coordinators.groups.topic.leaderOf(groupId);
+    this.shares = new SharePartitions({ clock, sink, image, rpc, coordinatorOf, engine: queueEngine });
+    this.lifecycle = makeLifecycle(
+      given({ client, rpc, found: this.found, hosting, failed: this.failed, quorums: this.quorums }),
+    );
+    const security = makeSecurity(given({ serving }));
+    this.security = security;
+    const queues = makeQueues(given({ rpc, hosting, security, queueEngine, coordinators }), producerIds);
+    this.queues = queues;
+    const context = { ...queueContext(given({ queueEngine, queueHoles, queues })), security };
+    this.operations = new NodeOperations({ ...context, serving });
+    this.halfMessages = makeHalfMessages(
+      given({ queueEngine, queueHoles, queues, operations: this.operations, security }),
+    );
+    this.routing = makeRouting(
+      given({
+        security,
+        hosting,
+        queueEngine,
+        rpc,
+        queues,
+        operations: this.operations,
+        ignoredOptions: this.ignoredOptions,
+        serving,
+        lifecycle: this.lifecycle,
+      }),
+    );
+    this.forwarding = new Forwarding({ ...context, exchanges: this.routing.router }, rpc.allowanceMs);
+    this.schemas = lazySchemas(given({ security }));
+    const clients = makeClients(given({ security }));
+    this.clients = clients;
     // Without the API there is no list of connections, so nothing else names the clients either.
-    this.load = new LoadMonitor(ports, this.clients.connections, config.adminApi !== 'off');
-    this.server = kafkaProtocol(this, producerIds);
+    this.load = new LoadMonitor(ports, clients.connections, config.adminApi !== 'off');
+    this.mirrors = new LazyMirrors(given({ rpc, hosting, coordinators }));
+    this.health = new HealthMonitor(
+      given({ transport, rpc, clients, serving, lifecycle: this.lifecycle, controller }),
+      () => onHealth(this),
+    );
+    const served = given({
+      ...{ transport, rpc, hosting, coordinators, security, clients, queueEngine, queues, serving },
+      ...{ versions: this.versions, failed: this.failed, losses: this.losses, backups: this.backups },
+      ...{ shares: this.shares, operations: this.operations, halfMessages: this.halfMessages, mirrors: this.mirrors },
+      ...{ routing: this.routing, schemas: this.schemas, heldNames: this.heldNames, health: this.health },
+      ...{ ignoredOptions: this.ignoredOptions, history: this.history },
+    });
+    this.server = kafkaProtocol(served, producerIds);
     this.protocols = { kafka: this.server };
-    this.updateGate = protocolGate(this.serving, this.protocols, sink, (isOpen) => this.onAvailability?.(isOpen));
-    this.health = new HealthMonitor(this, () => onHealth(this));
-    this.scrub = nodeScrubber(this);
-    this.maintenance = new LogMaintenance(options, image, this);
-    this.floor = new FloorRaise(this);
+    this.updateGate = protocolGate(serving, this.protocols, sink, (isOpen) => this.onAvailability?.(isOpen));
+    this.scrub = nodeScrubber(given({ rpc, repairs, hosting }));
+    this.maintenance = new LogMaintenance(options, image, { hosting, clients, replicas });
+    this.floor = new FloorRaise(given({ versions: this.versions, clients, rescue: this.rescue }));
     this.services = this.#makeServices();
+    completion.node = this;
   }
 
   #makeServices(): Services {
@@ -260,6 +312,6 @@ export class ClusterNode implements NodeParts {
 
   /** How handlers and the node itself ask the controller. */
   commands(): CommandPort {
-    return commandPort(this);
+    return commandPort(this.#context);
   }
 }

@@ -6,10 +6,10 @@ import type { BrokerLife, CommandPort } from '../cluster/controller/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import { checkingNodes, emptyImage, hasReachedFloor } from '../cluster/metadata/index.ts';
 import { CLIENT_SETTINGS, REQUEST_TIMEOUT } from '../partition/index.ts';
+import type { Needs } from './builder-context.ts';
 import { contactOf, controllerSettings, suspectOf } from './controller-wiring.ts';
-import type { NodeParts } from './node-parts.ts';
 
-export function makeController(parts: NodeParts): Controller {
+export function makeController(parts: Needs<'rpc' | 'transport' | 'versions'>): Controller {
   const { config, ports, incarnation } = parts.options;
   return new Controller(
     {
@@ -27,18 +27,18 @@ export function makeController(parts: NodeParts): Controller {
       versions: parts.versions,
       suspectOf: (node) => suspectOf(parts.transport, node),
       knownController: () => parts.metadataLeader,
-      plannedRescue: () => parts.rescue.planned(),
+      plannedRescue: () => parts.later.rescue.planned(),
     },
     controllerSettings(config),
     emptyImage(),
   );
 }
 
-function group(parts: NodeParts): MetadataGroup {
+function group(parts: Needs): MetadataGroup {
   return present(parts.metadata, 'metadata group');
 }
 
-export function makeControllerClient(parts: NodeParts, self: BrokerLife): ControllerClient {
+export function makeControllerClient(parts: Needs<'rpc' | 'controller'>, self: BrokerLife): ControllerClient {
   const { rpc, controller } = parts;
   // A controller below the floor could misread this release's commands.
   const knownController = (): NodeId | null => (hasReachedFloor(parts.image()) ? parts.metadataLeader : null);
@@ -48,22 +48,22 @@ export function makeControllerClient(parts: NodeParts, self: BrokerLife): Contro
   );
 }
 
-export function commandPort(parts: NodeParts): CommandPort {
+export function commandPort(parts: Needs): CommandPort {
   const once: CommandPort = {
     submit: (command, timeout) =>
-      parts.client.ask(command, timeout, command.kind === 'allocate-producer-ids' ? 'repeatable' : 'once'),
+      parts.later.client.ask(command, timeout, command.kind === 'allocate-producer-ids' ? 'repeatable' : 'once'),
   };
   const direct = awaitingNodes(once, parts.options.ports.clock);
   return {
     submit: (command, timeout) =>
       command.kind === 'elect-leaders' && command.election === 'unclean'
         ? waitForChecks(parts, timeout).then((left) => direct.submit(command, left))
-        : parts.queues.forwardingWait.submit(direct, command, timeout),
+        : parts.later.queues.forwardingWait.submit(direct, command, timeout),
   };
 }
 
 /** The controller elects no unchecked log uncleanly. Resolves to what is left of `timeout`. */
-async function waitForChecks(parts: NodeParts, timeout: Millis): Promise<Millis> {
+async function waitForChecks(parts: Needs, timeout: Millis): Promise<Millis> {
   const { clock } = parts.options.ports;
   const deadline = clock.now() + timeout;
   await parts.untilApplied((image) => checkingNodes(image).length === 0, timeout * 0.75);

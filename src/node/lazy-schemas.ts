@@ -1,11 +1,11 @@
 /** Loads the schema registry with the first request for it. Its parsers load in a worker thread. */
 import { present } from '../../raft/index.ts';
 import type { JobWorker } from '../platform/ports/index.ts';
-import type { NodeServices } from '../protocols/index.ts';
 import { RegistryError } from '../schema/client/index.ts';
 import type { SchemaService } from '../schema/client/index.ts';
 import type * as Formats from '../schema/formats/index.ts';
 import type * as Registry from '../schema/registry/index.ts';
+import type { Needs } from './builder-context.ts';
 
 // oxlint-disable flotilla/no-dynamic-import -- the simulator preloads them
 const importRegistry = (): Promise<typeof Registry> => import('../schema/registry/index.ts');
@@ -23,7 +23,7 @@ function inlineWorker(): JobWorker {
   return { run: (job) => Promise.resolve({ kind: 'done', value: run(job as Formats.SchemaJob) }) };
 }
 
-export function lazySchemas(node: NodeServices): SchemaService {
+export function lazySchemas(node: Needs<'security'>): SchemaService {
   const { ports } = node.options;
   let service: SchemaService | null = null;
   const open = async (): Promise<SchemaService> => {

@@ -4,23 +4,36 @@ import { SMALL_WRITE_BYTES } from '../../storage/index.ts';
 import { BrokerLifecycle } from '../cluster/controller/index.ts';
 import type { BrokerLife, LifecycleState } from '../cluster/controller/index.ts';
 import { NodeServing } from '../cluster/serving/index.ts';
+import type { ServingSources } from '../cluster/serving/index.ts';
 import { isLowOnSpace, REQUEST_TIMEOUT } from '../partition/index.ts';
+import type { Needs } from './builder-context.ts';
 import { registration } from './controller-wiring.ts';
 import type { NodeParts } from './node-parts.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
 const EAGER_INTERVAL = millis(5);
 
-export function makeServing(parts: NodeParts, self: BrokerLife): NodeServing {
+export function makeServing(parts: Needs, self: BrokerLife): NodeServing {
   const { config, ports } = parts.options;
   const onChange = (): void => {
-    parts.updateGate();
-    if (parts.serving.hasStarted && !parts.stopped) parts.options.onReady();
+    parts.later.updateGate();
+    if (parts.later.serving.hasStarted && !parts.later.stopped) parts.options.onReady();
   };
-  return new NodeServing(parts, { self, clock: ports.clock, sessionMs: config.timing.brokerSession, onChange });
+  const sources: ServingSources = {
+    get lifecycle() {
+      return parts.later.lifecycle;
+    },
+    get health() {
+      return parts.later.health;
+    },
+    image: () => parts.image(),
+  };
+  return new NodeServing(sources, { self, clock: ports.clock, sessionMs: config.timing.brokerSession, onChange });
 }
 
-export function makeLifecycle(parts: NodeParts): BrokerLifecycle {
+export function makeLifecycle(
+  parts: Needs<'client' | 'rpc' | 'found' | 'hosting' | 'failed' | 'quorums'>,
+): BrokerLifecycle {
   const { config, ports, store, incarnation } = parts.options;
   return new BrokerLifecycle(
     {
@@ -40,12 +53,12 @@ export function makeLifecycle(parts: NodeParts): BrokerLifecycle {
         onLowNodes: (nodes, full, atFloor) => {
           // A node that is low itself knows better how much each of its queues needs.
           const sends = nodes.includes(config.node) ? [] : nodes;
-          parts.withoutSpace.note({ sends, copy: full, records: full, decision: atFloor }, ports.clock.now());
-          parts.lowOnSpace = nodes;
+          parts.later.withoutSpace.note({ sends, copy: full, records: full, decision: atFloor }, ports.clock.now());
+          parts.later.lowOnSpace = nodes;
           parts.quorums.handover.onLowSpace(nodes);
         },
       },
-      onState: (state) => onLifecycle(parts, state),
+      onState: (state) => onLifecycle(parts.later, state),
       onInsecure: (message) => parts.options.onEnd({ kind: 'insecure', message }),
     },
     {

@@ -1,7 +1,4 @@
-/**
- * A node as its wiring files see it. `ClusterNode`'s constructor builds the parts one after another, so a builder may use a later
- * part only inside a callback.
- */
+/** A node whose parts are all built, as its wiring files see it. A builder gets only what it `Needs`. */
 import type { NodeId } from '../../raft/index.ts';
 import type { BrokerLifecycle, Controller, ControllerClient, CommandPort } from '../cluster/controller/index.ts';
 import type { StateMemory } from '../cluster/memory/index.ts';

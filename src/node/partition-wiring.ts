@@ -15,10 +15,11 @@ import {
 import type { ReplicaSpec } from '../partition/index.ts';
 import { longNow } from '../platform/ports/index.ts';
 import { Replica } from '../replication/replica/index.ts';
+import type { Needs } from './builder-context.ts';
 import { groupConfig } from './node-groups.ts';
 import type { NodeParts } from './node-parts.ts';
 
-export function makeHosting(parts: NodeParts): Hosting {
+export function makeHosting(parts: Needs<'rpc' | 'replicas' | 'serving' | 'client' | 'requests' | 'found'>): Hosting {
   const { config, ports, store, incarnation } = parts.options;
   const producers = new ProducerExchange({
     store,
@@ -26,7 +27,7 @@ export function makeHosting(parts: NodeParts): Hosting {
     clock: ports.clock,
     rpc: parts.rpc,
     image: () => parts.image(),
-    partition: (topicId, index) => parts.hosting.partition(topicId, index),
+    partition: (topicId, index) => parts.later.hosting.partition(topicId, index),
   });
   return new Hosting({
     self: config.node,
@@ -43,7 +44,7 @@ export function makeHosting(parts: NodeParts): Hosting {
       sink: ports.log,
       mayTakeMore: () => !parts.replicas.isBacklogged(),
       inSession: () => parts.serving.hasSession,
-      onLeadership: (partition) => parts.coordinators.onLeadership(partition),
+      onLeadership: (partition) => parts.later.coordinators.onLeadership(partition),
       onProposeIsr: (partition, proposal) => {
         const { topicId, index } = partition.id;
         const { term, version, isr, expelled } = proposal;
@@ -51,12 +52,12 @@ export function makeHosting(parts: NodeParts): Hosting {
         if (nodes !== '') ports.log.log('error', 'replicas have lost committed records', { topicId, index, nodes });
         void parts.client.proposeIsr({ topicId, partition: index, leaderTerm: term, version, isr, expelled });
       },
-      onViolation: (partition, reason) => parts.failed.onViolation(partition, reason),
-      onQueuePartition: (partition) => parts.queueEngine.host(partition),
-      onPinned: (partition) => parts.forwarding.onPinned(partition),
+      onViolation: (partition, reason) => parts.later.failed.onViolation(partition, reason),
+      onQueuePartition: (partition) => parts.later.queueEngine.host(partition),
+      onPinned: (partition) => parts.later.forwarding.onPinned(partition),
       producerPeers: (id) => producers.peersOf(id),
-      isHeld: (id) => parts.backups.holds.covers(id),
-      dependsOnLowNodes: (id) => dependsOnNodes(parts, id, parts.withoutSpace.latest.sends),
+      isHeld: (id) => parts.later.backups.holds.covers(id),
+      dependsOnLowNodes: (id) => dependsOnNodes(parts.later, id, parts.later.withoutSpace.latest.sends),
       hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(parts.image(), topicId, index),
       onQuorumLeader: (partition) => parts.requests.reportQuorumLeader(partition),
     },
@@ -64,11 +65,11 @@ export function makeHosting(parts: NodeParts): Hosting {
     forgetLog: (group) => parts.found.forget(group),
     settingsOf: (topic, image, index) =>
       partitionSettings(image, topic, { flush: config.flush, ...config.topics }, config.node, index),
-    startReplica: (spec) => startReplica(parts, spec),
-    metadataTruncated: () => parts.metadata?.replica.hasQuarantined === true || parts.rescue.keepsUnknownLogs,
-    onOrphansGone: () => parts.rescue.onOrphansGone(),
+    startReplica: (spec) => startReplica(parts.later, spec),
+    metadataTruncated: () => parts.metadata?.replica.hasQuarantined === true || parts.later.rescue.keepsUnknownLogs,
+    onOrphansGone: () => parts.later.rescue.onOrphansGone(),
     stopReplica: (group) => parts.replicas.remove(group),
-    onRecovering: () => parts.failed.onChange(),
+    onRecovering: () => parts.later.failed.onChange(),
   });
 }
 
@@ -114,7 +115,10 @@ function dependsOnNodes(
   return nodes !== undefined && nodes.length > 0 && dependsOn(parts.image(), topicId, index, nodes);
 }
 
-export function makeQuorums(parts: NodeParts, self: BrokerLife): QuorumGroups {
+export function makeQuorums(
+  parts: Needs<'hosting' | 'rpc' | 'transport' | 'client' | 'waiters'>,
+  self: BrokerLife,
+): QuorumGroups {
   const { hosting, rpc, transport } = parts;
   const { clock, log: sink } = parts.options.ports;
   return new QuorumGroups({
@@ -127,7 +131,7 @@ export function makeQuorums(parts: NodeParts, self: BrokerLife): QuorumGroups {
   });
 }
 
-export function makeBackups(parts: NodeParts): NodeBackups {
+export function makeBackups(parts: Needs<'rpc' | 'hosting' | 'replicas'>): NodeBackups {
   const { config, ports, store, incarnation } = parts.options;
   return new NodeBackups({
     self: config.node,

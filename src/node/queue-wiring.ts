@@ -7,10 +7,10 @@ import type { OperationContext } from '../queue/operations/index.ts';
 import { NodeHalfMessages } from '../queue/rocketmq/half/index.ts';
 import { NodeRouting } from '../queue/routing/index.ts';
 import { NodeQueues } from '../queue/service/index.ts';
+import type { Needs } from './builder-context.ts';
 import { commitFallback } from './commit-fallback.ts';
-import type { NodeParts } from './node-parts.ts';
 
-export function makeQueueEngine(parts: NodeParts): NodeQueueEngine {
+export function makeQueueEngine(parts: Needs<'turns' | 'repairs'>): NodeQueueEngine {
   const { config, ports } = parts.options;
   return new NodeQueueEngine({
     config,
@@ -19,14 +19,17 @@ export function makeQueueEngine(parts: NodeParts): NodeQueueEngine {
     commands: parts.commands(),
     image: () => parts.image(),
     untilApplied: (applied, timeoutMs) => parts.untilApplied(applied, timeoutMs),
-    responses: () => parts.clients.responses,
+    responses: () => parts.later.clients.responses,
     space: parts.options.store.space,
     lastingDamage: ({ replica }) => parts.repairs.lasting(replica.group),
     salvage: salvageEntries,
   });
 }
 
-export function makeQueues(parts: NodeParts, producerIds: ProducerIds): NodeQueues {
+export function makeQueues(
+  parts: Needs<'rpc' | 'hosting' | 'security' | 'queueEngine' | 'coordinators'>,
+  producerIds: ProducerIds,
+): NodeQueues {
   const { config, ports, incarnation } = parts.options;
   const queues: NodeQueues = new NodeQueues({
     self: config.node,
@@ -38,7 +41,7 @@ export function makeQueues(parts: NodeParts, producerIds: ProducerIds): NodeQueu
     commands: parts.commands(),
     batchBytesDefault: config.topics.batchBytesMax,
     bufferBytes: memoryBudget(config, ports.host).publishes,
-    isOverrun: () => parts.clients.responses.isOverrun,
+    isOverrun: () => parts.later.clients.responses.isOverrun,
     engine: () => parts.queueEngine,
     image: () => parts.image(),
     transactions: () => pool,
@@ -49,7 +52,19 @@ export function makeQueues(parts: NodeParts, producerIds: ProducerIds): NodeQueu
   return queues;
 }
 
-export function makeRouting(parts: NodeParts): NodeRouting {
+export function makeRouting(
+  parts: Needs<
+    | 'security'
+    | 'hosting'
+    | 'queueEngine'
+    | 'rpc'
+    | 'queues'
+    | 'operations'
+    | 'ignoredOptions'
+    | 'serving'
+    | 'lifecycle'
+  >,
+): NodeRouting {
   const { config, ports, incarnation } = parts.options;
   return new NodeRouting({
     self: config.node,
@@ -74,12 +89,14 @@ export function makeRouting(parts: NodeParts): NodeRouting {
   });
 }
 
-export function makeHalfMessages(parts: NodeParts): NodeHalfMessages {
+export function makeHalfMessages(
+  parts: Needs<'queueEngine' | 'queueHoles' | 'queues' | 'operations' | 'security'>,
+): NodeHalfMessages {
   const context = { ...queueContext(parts), operations: parts.operations.internal };
   return new NodeHalfMessages(context, parts.security.authorizer);
 }
 
-export function queueContext(parts: NodeParts): OperationContext {
+export function queueContext(parts: Needs<'queueEngine' | 'queueHoles' | 'queues'>): OperationContext {
   const { clock, log, cron, disk, keyValues, random } = parts.options.ports;
   return {
     ...{ clock, log, cron, disk, keyValues, random },

@@ -3,7 +3,6 @@ import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId, NodeId } from '../../raft/index.ts';
 import { StartupRepair } from '../cluster/metadata-log/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
-import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { hasReachedFloor } from '../cluster/metadata/index.ts';
 import { workerNodeId } from '../config/index.ts';
 import {
@@ -14,29 +13,17 @@ import {
   majorityOf,
   partitionOf,
 } from '../partition/index.ts';
-import type { Hosting, QueueHoles } from '../partition/index.ts';
 import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
-import type { PeerTransport } from '../replication/peer/index.ts';
 import { LogRepairs } from '../replication/repair/index.ts';
 import type { RepairOutcome } from '../replication/repair/index.ts';
-import type { Rpc } from '../replication/rpc/index.ts';
+import type { Needs } from './builder-context.ts';
 import { metadataLogSettings } from './node-groups.ts';
-import type { ClusterNodeOptions } from './node-options.ts';
 
 /** The next leader may have the same trouble. */
 const GIVE_WAY_INTERVAL_MS = 60_000;
 const UNCOMMITTED = 'an uncommitted batch is damaged, and no other replica has it';
 
-interface RepairingNode {
-  readonly options: ClusterNodeOptions;
-  readonly rpc: Rpc;
-  readonly transport: PeerTransport;
-  readonly hosting: Hosting;
-  readonly queueHoles: QueueHoles;
-  readonly metadata: MetadataGroup | null;
-  readonly startupRepair: StartupRepair;
-  image(): MetadataImage;
-}
+type RepairingNode = Needs<'rpc' | 'transport' | 'hosting'>;
 
 export function makeStartupRepair(node: RepairingNode, repairs: LogRepairs, onBrokers: () => void): StartupRepair {
   const { config, ports, store } = node.options;
@@ -72,14 +59,14 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     unprovenAdvice: '`flotilla partition recover --accept-loss` restores those that it can',
     onUnfilled: (group, outcome) => {
       if (group === METADATA_GROUP && node.metadata !== null) {
-        void node.startupRepair.skipHole(node.metadata, peersOf(group));
+        void node.later.startupRepair.skipHole(node.metadata, peersOf(group));
         return resignIfUncommitted(node, node.metadata, outcome);
       }
       const partition = node.hosting.partition(...partitionOf(group));
       partition?.queueHooks?.onHoles();
       const { holes, isLost } = repairs.lasting(group);
-      if (partition !== null && holes.length > 0) void node.queueHoles.handOver(partition);
-      if (partition !== null && isLost) void node.queueHoles.expire(partition, ports.clock.wallNow());
+      if (partition !== null && holes.length > 0) void node.later.queueHoles.handOver(partition);
+      if (partition !== null && isLost) void node.later.queueHoles.expire(partition, ports.clock.wallNow());
       giveWay(group, outcome);
     },
   });
@@ -137,10 +124,12 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
 function replicasOf(node: RepairingNode, group: GroupId): readonly NodeId[] {
   const image = node.image();
   if (group === METADATA_GROUP) {
-    if (node.metadata === null) return node.startupRepair.peers;
+    if (node.metadata === null) return node.later.startupRepair.peers;
     const { knownBrokers, replica } = node.metadata;
     // An image that waits at a hole may name no other node yet.
-    const unnamed = replica.log.integrity.holes.some(({ end }) => end > image.end) ? node.startupRepair.connected : [];
+    const unnamed = replica.log.integrity.holes.some(({ end }) => end > image.end)
+      ? node.later.startupRepair.connected
+      : [];
     return [...new Set([...image.voters.map((voter) => voter.node), ...knownBrokers.keys(), ...unnamed])];
   }
   const [topicId, index] = partitionOf(group);

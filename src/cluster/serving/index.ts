@@ -1,6 +1,6 @@
 /** Public API of the rules that say whether a node may serve or lead. */
 export { NodeServing } from './node-serving.ts';
-export type { Serving } from './node-serving.ts';
+export type { Serving, ServingSources } from './node-serving.ts';
 export { isRegistered } from './node-state.ts';
 export type { HealthFacts } from './node-state.ts';
 export { betterSuccessor, mayReturnTo, preferring, rankSuccessors } from './successor.ts';
