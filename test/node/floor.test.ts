@@ -47,14 +47,14 @@ async function oldCluster(
       kind: 'broker-registered',
       node: nodeId(number),
       incarnation: incarnation(`old-${number}`),
-      directory: directoryId(cluster.node(number)!.store.identity.directory),
+      directory: directoryId(cluster.node(number).store.identity.directory),
       ...{ kafka: at(9092), peer: at(9192), admin: at(9644), rack: null },
       ...(machine !== number && { machine }),
     };
   });
-  const { metadata } = leaderOf(cluster)!;
+  const { metadata } = leaderOf(cluster);
   const topic = sceneWithTopic().records.filter(({ kind }) => kind === 'topic-created' || kind === 'partition-created');
-  metadata!.append(metadata!.replica.term, [
+  metadata.append(metadata.replica.term, [
     { kind: 'cluster-created', clusterId: 'old' },
     { kind: 'feature-level-set', level: OLD_LEVEL },
     ...registered,
@@ -82,7 +82,7 @@ function sceneWithTopic(): Scene {
 
 async function get(cluster: SimCluster, number: number, target: string) {
   const request = { method: 'GET', target, remote: '10.0.0.1:5', headers: {}, readBody: async () => null };
-  return cluster.wait(Promise.resolve(adminAnswerer(cluster.node(number)!.node)(request)));
+  return cluster.wait(Promise.resolve(adminAnswerer(cluster.node(number).node)(request)));
 }
 
 it.each([
@@ -94,7 +94,7 @@ it.each([
   const cluster = await oldCluster(options);
   await cluster.startAll();
   expect(new Set([...levels(cluster), ...formats(cluster)])).toEqual(new Set([FLOOR_LEVEL]));
-  expect(cluster.image()!.upgradedAt).toBeGreaterThan(0);
+  expect(cluster.image().upgradedAt).toBeGreaterThan(0);
   await cluster.until(() => cluster.replica(1, 't', 0)?.leading != null, 20_000, 'a leader of t-0');
   expect((await get(cluster, 1, '/readyz')).status).toBe(200);
 });
@@ -110,18 +110,18 @@ it.each([OLD_LEVEL, FLOOR_LEVEL])('only votes beside a node that supports level 
   await cluster.run(10_000);
   expect(cluster.controller()).toBe(3);
   expect(new Set([...levels(cluster), ...formats(cluster)])).toEqual(new Set([OLD_LEVEL]));
-  expect([...cluster.image()!.brokers.values()].map((each) => each.incarnation)).toEqual(['old-1', 'old-2', 'old-3']);
+  expect([...cluster.image().brokers.values()].map((each) => each.incarnation)).toEqual(['old-1', 'old-2', 'old-3']);
   expect(cluster.replica(1, 't', 0)).toBeNull();
   for (const number of [1, 2, 4]) {
     const { status, body } = await get(cluster, number, '/readyz');
     expect([status, cluster.isReady(number)]).toEqual([503, false]);
     expect(body).toMatch(/older release runs on node 3.*put 0\.8\.0 on every node.*or stop all nodes/);
-    expect(cluster.node(number)!.node.clients.admits('kafka', 'client')).toBe(false);
+    expect(cluster.node(number).node.clients.admits('kafka', 'client')).toBe(false);
   }
   const statuses = [];
   for (const path of ['/healthz', '/metrics', '/api/v1/topics']) statuses.push((await get(cluster, 1, path)).status);
   expect(statuses).toEqual([200, 200, 503]);
-  const call = await cluster.wait(cluster.node(3)!.node.rpc.call(nodeId(1), LOG_POSITIONS, []));
+  const call = await cluster.wait(cluster.node(3).node.rpc.call(nodeId(1), LOG_POSITIONS, []));
   expect(call).toMatchObject({ kind: 'error', message: expect.stringContaining('waits for feature level') });
 
   await cluster.wait(cluster.stop(3));
