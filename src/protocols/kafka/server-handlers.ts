@@ -128,6 +128,10 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
   const loggers = new BrokerLoggers(broker.self, log);
   const values = nodeValues(config);
   const admin = { commands, untilApplied: by.untilApplied, image: broker.image, values };
+  const creation = {
+    autoCreateTopics: () => autoCreates(broker.image(), config),
+    createTopics: autoCreate(commands, broker.image, by.heldNames),
+  };
   const fetchLimits = { fetchBytesMax: config.limits.fetchBytesMax, bytesLeft: responseBytesLeft };
   const handlers = [
     waitForNewPartitions(broker, produceHandler(broker, verifier)),
@@ -136,12 +140,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
       selector: config.rackAwareReads ? 'rack-aware' : 'leader',
     }),
     listOffsetsHandler(broker),
-    metadataHandler(broker, {
-      autoCreateTopics: () => autoCreates(broker.image(), config),
-      createTopics: autoCreate(commands, broker.image, by.heldNames),
-      controller: by.controller,
-      untilApplied: by.untilApplied,
-    }),
+    metadataHandler(broker, { ...creation, controller: by.controller, untilApplied: by.untilApplied }),
     offsetForLeaderEpochHandler(broker),
     initProducerIdHandler(by.producerIds, transactions),
     createTopicsHandler(admin, by.routing),

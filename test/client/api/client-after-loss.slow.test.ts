@@ -22,7 +22,7 @@ it.each(['after the election', 'during the outage'])('stores what is sent %s, on
   const { cluster, client, run, produce, lose, elect } = await startWithStaleFollower();
   const values = upTo(4).map((index) => `${index}`.padEnd(200_000));
   const sendAll = () => Promise.all(values.map(produce));
-  await lose();
+  lose();
   const early = time === 'during the outage' ? sendAll() : null;
   await cluster.pass(100);
   await elect();
@@ -50,7 +50,7 @@ it('a store of identities skips a repeat, and no new message with the offset and
     return ids;
   };
   const before = await readBoth();
-  await lose();
+  lose();
   await elect();
   await run(produce('new'), 120_000);
   expect([await readBoth(), ran]).toEqual([before, ['kept', 'lost', 'new']]);
