@@ -224,7 +224,15 @@ export class ClusterNode implements NodeParts {
     const coordinatorOf = (groupId: string): NodeId | null => coordinators.groups.topic.leaderOf(groupId);
     this.shares = new SharePartitions({ clock, sink, image, rpc, coordinatorOf, engine: queueEngine });
     this.lifecycle = makeLifecycle(
-      given({ client, rpc, found: this.found, hosting, failed: this.failed, quorums: this.quorums }),
+      given({
+        client,
+        rpc,
+        found: this.found,
+        hosting,
+        failed: this.failed,
+        quorums: this.quorums,
+        memory: this.memory,
+      }),
     );
     const security = makeSecurity(given({ serving }));
     this.security = security;

@@ -32,7 +32,7 @@ export function makeServing(parts: Needs, self: BrokerLife): NodeServing {
 }
 
 export function makeLifecycle(
-  parts: Needs<'client' | 'rpc' | 'found' | 'hosting' | 'failed' | 'quorums'>,
+  parts: Needs<'client' | 'rpc' | 'found' | 'hosting' | 'failed' | 'quorums' | 'memory'>,
 ): BrokerLifecycle {
   const { config, ports, store, incarnation } = parts.options;
   return new BrokerLifecycle(
