@@ -25,7 +25,7 @@ export async function findShrinks(
 ): Promise<Shrinks> {
   const homeless = obstacles.filter(({ reason }) => reason === 'no-machine');
   const defaults = homeless.length === 0 ? new Map<string, TopicView>() : await defaultTopics(context);
-  const hasQuorum = homeless.some(({ topic }) => defaults.get(topic)?.replication === 'quorum');
+  const hasQuorum = blockedBy(layout, homeless).some(({ topic }) => defaults.get(topic)?.replication === 'quorum');
   const lost = hasQuorum ? await lostInRescue(context, layout) : [];
   const shrinks: (Blocked & Target)[] = [];
   const blocked = [

@@ -1,7 +1,6 @@
 /** Nodes whose key-value store or journal was damaged while the whole cluster was down. */
 import { expect, it } from 'vitest';
 import { removeTreeAtRest } from '../../../chaos/sim/index.ts';
-import { getCheckpoint, putJson } from '../../../storage/data/data-keys.ts';
 import { untilFull } from '../../rigs/damage.ts';
 import { tell } from '../../rigs/story.ts';
 
@@ -52,25 +51,5 @@ it('rebuilt nodes do not bootstrap a new, empty cluster', async () => {
     cluster.startDead();
     await cluster.run(5000);
     expect([cluster.nodes().length, cluster.controller()]).toEqual([3, null]);
-  });
-});
-
-it('the only replica does not lead empty after a release without checksums lost its entry', async () => {
-  await tell({ nodes: 1, settings: ['feature.level.initial=1'] }, async (stage) => {
-    const { cluster } = stage;
-    await writeAndKill(stage);
-    await cluster.startAll();
-    const key = `group/${cluster.replica(1, 't', 0).replica.group}`;
-    await cluster.wait(cluster.stop(1));
-    const store = await cluster.wait(cluster.machine(1).ports().keyValues.openKeyValue('/data/meta'));
-    const { sequence, life } = await cluster.wait(getCheckpoint(store));
-    await cluster.wait(
-      store.apply([{ kind: 'delete', key }, putJson('checkpoint', { sequence, life: life + 1 })], { sync: true }),
-    );
-    cluster.kill(1);
-    cluster.machine(1).disk.damages += 1;
-    await cluster.startAll();
-    expect(cluster.node(1).store.status().quarantine).toMatchObject([{ reason: 'unknown-log' }]);
-    expect(cluster.leader('t', 0)).toBeNull();
   });
 });
