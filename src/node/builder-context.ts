@@ -1,6 +1,6 @@
 /**
- * What a builder of one of the node's parts may use. Its type names the parts that it needs, and `ClusterNode`'s constructor passes
- * exactly those. The compiler therefore rejects a builder that runs before a part that it needs.
+ * What a builder of one of the node's parts may use. Its type names the parts that it needs, and `build-parts.ts` passes
+ * those that exist. The compiler therefore rejects a builder that runs before a part that it needs.
  */
 import { present } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
@@ -8,9 +8,9 @@ import type { CommandPort } from '../cluster/controller/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { BuiltParts, NodeParts } from './node-parts.ts';
 
-export type Needs<Part extends keyof NodeParts = never> = BuilderContext & Pick<NodeParts, Part>;
+export type Needs<Part extends keyof BuiltParts = never> = BuilderContext & Pick<BuiltParts, Part>;
 
 /** The node's state that exists before any part. */
 type NodeState = Pick<NodeParts, 'options' | 'metadata' | 'metadataLeader' | 'image' | 'untilApplied' | 'commands'>;
@@ -29,6 +29,11 @@ export class BuilderContext {
     this.options = state.options;
     this.#state = state;
     this.#completion = completion;
+  }
+
+  /** A context with more parts. */
+  with<Parts extends Partial<BuiltParts>>(parts: Parts): this & Parts {
+    return Object.assign(new BuilderContext(this.#state, this.#completion), this, parts);
   }
 
   /** The whole node, for callbacks into parts that are built later. Throws while the node is being built. */

@@ -3,7 +3,7 @@ import type { NodeId } from '../../raft/index.ts';
 import type { BrokerLifecycle, Controller, ControllerClient, CommandPort } from '../cluster/controller/index.ts';
 import type { StateMemory } from '../cluster/memory/index.ts';
 import type { MetadataGroup, MetadataHistory, Bootstrap, StartupRepair } from '../cluster/metadata-log/index.ts';
-import type { ImageWaiters, MetadataImage } from '../cluster/metadata/index.ts';
+import type { ImageWaiters, MetadataImage, HeldNames } from '../cluster/metadata/index.ts';
 import type { NodeServing } from '../cluster/serving/index.ts';
 import type { Coordinators } from '../coordinators/index.ts';
 import type {
@@ -14,18 +14,27 @@ import type {
   NodeBackups,
   QueueHoles,
   QuorumGroups,
+  GapWriter,
+  LogMaintenance,
+  LossAcceptance,
 } from '../partition/index.ts';
 import type { IgnoredOptions, ProtocolServer } from '../protocols/index.ts';
+import type { ProducerIds } from '../protocols/kafka/handlers/index.ts';
+import type { KafkaServer } from '../protocols/kafka/server/index.ts';
 import type { NodeQueueEngine } from '../queue/engine/index.ts';
 import type { Forwarding } from '../queue/forwarding/index.ts';
 import type { NodeOperations } from '../queue/operations/index.ts';
+import type { NodeHalfMessages } from '../queue/rocketmq/half/index.ts';
+import type { NodeRouting } from '../queue/routing/index.ts';
 import type { NodeQueues } from '../queue/service/index.ts';
+import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { LogRepairs, Scrubber } from '../replication/repair/index.ts';
 import type { Replicas, TurnQueue, SendThrottle } from '../replication/replica/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
+import type { SchemaService } from '../schema/client/index.ts';
 import type { Security } from '../security/index.ts';
-import type { ClientServer } from '../server/index.ts';
+import type { ClientServer, LoadMonitor } from '../server/index.ts';
 import type { FeatureLevels } from './feature-levels.ts';
 import type { FloorRaise } from './floor-raise.ts';
 import type { HealthMonitor } from './health/index.ts';
@@ -37,8 +46,7 @@ import type { Services } from './services.ts';
 import type { SpaceReports } from './space-reports.ts';
 import type { VoterDiscovery } from './voter-discovery.ts';
 
-export interface NodeParts {
-  readonly options: ClusterNodeOptions;
+export interface BuiltParts {
   readonly memory: StateMemory;
   readonly controller: Controller;
   readonly transport: PeerTransport;
@@ -51,10 +59,6 @@ export interface NodeParts {
   readonly failed: FailedReplicas;
   readonly repairs: LogRepairs;
   readonly startupRepair: StartupRepair;
-  /** Null unless the start found the metadata log damaged. Resolves when the node runs, has ended or stops. */
-  repairing: Promise<void> | null;
-  /** A metadata leader has sent this node an append before its own metadata group ran. */
-  hasHeardLeader: boolean;
   readonly queueHoles: QueueHoles;
   readonly rescue: RescueWatch;
   readonly scrub: Scrubber;
@@ -71,7 +75,6 @@ export interface NodeParts {
   readonly clients: ClientServer;
   readonly health: HealthMonitor;
   readonly serving: NodeServing;
-  readonly onElected: ((term: number) => void) | null;
   readonly owner: GroupOwner;
   readonly client: ControllerClient;
   readonly turns: TurnQueue;
@@ -86,6 +89,27 @@ export interface NodeParts {
   /** Opens or closes the queue protocols' ports as the serving state requires. */
   readonly updateGate: () => void;
   readonly services: Services;
+  readonly heldNames: HeldNames;
+  readonly gaps: GapWriter;
+  readonly losses: LossAcceptance;
+  readonly maintenance: LogMaintenance;
+  readonly producerIds: ProducerIds;
+  readonly shares: SharePartitions;
+  readonly routing: NodeRouting;
+  readonly halfMessages: NodeHalfMessages;
+  readonly schemas: SchemaService;
+  readonly load: LoadMonitor;
+  readonly server: KafkaServer;
+}
+
+export interface NodeParts extends BuiltParts {
+  readonly options: ClusterNodeOptions;
+  /** Null unless the start found the metadata log damaged. Resolves when the node runs, has ended or stops. */
+  repairing: Promise<void> | null;
+  /** A metadata leader has sent this node an append before its own metadata group ran. */
+  hasHeardLeader: boolean;
+  readonly onAvailability: ((isAvailable: boolean) => void) | null;
+  readonly onElected: ((term: number) => void) | null;
   /** The bound port of each protocol. */
   readonly boundPorts: Map<string, number>;
   /** Null until the metadata group runs. */
