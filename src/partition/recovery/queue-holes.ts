@@ -9,7 +9,6 @@ import { isName, isWhole } from '../../../storage/index.ts';
 import type { ControllerClient } from '../../cluster/controller/index.ts';
 import { isInRacks, PREFERRED_RACKS, preferredRacks } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
@@ -51,10 +50,9 @@ export class QueueHoles {
 
   /** Resolves to whether a follower with a further index was asked to lead. The next failed repair repeats a request that fails. */
   async handOver(partition: Partition): Promise<boolean> {
-    const { client, image, sink } = this.#ports;
+    const { client, sink } = this.#ports;
     const [stop, record] = [stoppedAt(partition), this.#recordOf(partition)];
     if (stop === null || record === undefined || record.reassignment !== undefined) return false;
-    if (image().featureLevel < FeatureLevel.V5) return false;
     const [best] = (await this.#followerIndexes(record))
       .filter(({ node, end }) => (end ?? 0) > stop && record.isr.includes(node))
       .sort((a, b) => (b.end ?? 0) - (a.end ?? 0));
