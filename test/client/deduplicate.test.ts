@@ -35,6 +35,6 @@ it('tells messages at a reused offset apart, and gives a store of its own the pl
   const handle = deduplicate((message) => seen.push(messages.indexOf(message)));
   await Promise.all(messages.map(handle));
   for (const message of messages) await handle(message);
-  await deduplicate(() => undefined, { store })(first);
-  expect([seen, [...store]]).toEqual([[0, 2, 3, 4, 5], ['t:0:0']]);
+  for (const message of messages) await deduplicate(() => undefined, { store })(message);
+  expect([seen, store.size]).toEqual([[0, 2, 3, 4, 5], 5]);
 });

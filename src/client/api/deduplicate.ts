@@ -11,7 +11,7 @@ export interface DeduplicationStore {
 }
 
 export interface DeduplicateOptions<M extends Message = Message> {
-  /** What makes two messages the same. Default: `message.identity`, which recognises redeliveries, but `message.id` for your own `store`. */
+  /** What makes two messages the same. Default: `message.identity`, which recognises redeliveries. */
   readonly by?: ((message: M) => string) | undefined;
   /** Default: the most recent `capacity` ids, in memory. */
   readonly store?: DeduplicationStore | undefined;
@@ -53,17 +53,17 @@ export function deduplicate<M extends Message, Result>(
 ): (message: M) => Promise<Result | undefined> {
   checkFunction('handler', handler);
   checkOptions('deduplicate', options, ['by', 'store', 'capacity']);
-  const { by = (message: M): string => message.id, capacity = 100_000 } = options;
+  const { by = identityOf, capacity = 100_000 } = options;
   const store = options.store ?? recentIds(integer('capacity', capacity, 1, 10_000_000));
   const running = new Map<string, Promise<Success<Result>>>();
-  const run = async (key: string, id: string, message: M): Promise<Result | undefined> => {
+  const run = async (id: string, message: M): Promise<Result | undefined> => {
     let resolve: (success: Success<Result>) => void;
     const outcome = new Promise<Success<Result>>((settle) => (resolve = settle));
     const end = (success: Success<Result>): void => {
-      if (running.get(key) === outcome) running.delete(key);
+      if (running.get(id) === outcome) running.delete(id);
       resolve(success);
     };
-    running.set(key, outcome);
+    running.set(id, outcome);
     const attempt = attemptOf(message);
     // After a lost lock the handler still runs within its time, and the redelivery is the duplicate to hold back.
     attempt?.onAbort(({ kind }) => (kind === 'lock-lost' ? undefined : end(null)));
@@ -83,15 +83,13 @@ export function deduplicate<M extends Message, Result>(
   };
   return async (message) => {
     const id = text('the result of by()', by(message));
-    const key = options.by === undefined ? identityOf(message) : id;
-    for (let earlier = running.get(key); earlier !== undefined; earlier = running.get(key)) {
+    for (let earlier = running.get(id); earlier !== undefined; earlier = running.get(id)) {
       const aborted = new Promise<never>((_resolve, reject) => attemptOf(message)?.onAbort(reject));
       const success = await Promise.race([aborted, earlier]);
       if (success === null) continue;
       attemptOf(message)?.markDuplicate?.();
       return success.result;
     }
-    // A user's own store may hold ids from before, so they keep their form.
-    return run(key, options.store === undefined ? key : id, message);
+    return run(id, message);
   };
 }
