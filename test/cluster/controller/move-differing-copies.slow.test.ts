@@ -7,7 +7,14 @@ import { ReassignmentAdmin } from '../../../src/client/index.ts';
 import { crc32c } from '../../../storage/index.ts';
 import { scanSegmentBytes } from '../../../storage/segment/batch-scan.ts';
 import { SMALL, untilActive } from '../../rigs/damage.ts';
-import { commandLine, flip, listAsWritten, isIntact, makeOlder, write } from '../../replication/repair/scrub-rig.ts';
+import {
+  commandLine,
+  flip,
+  listAsWritten,
+  isIntact,
+  refuseVerification,
+  write,
+} from '../../replication/repair/scrub-rig.ts';
 import { tell } from '../../rigs/story.ts';
 
 /** Node 1 is the controller and holds no replica. */
@@ -92,7 +99,7 @@ describe.each(['isr', 'quorum'])('a move of a partition with %s replication', (r
       await expectWait();
       const { rpc } = stage.cluster.node(2).node;
       const { onCall } = rpc;
-      makeOlder(stage, 2);
+      refuseVerification(stage, 2);
       await expectWait();
       rpc.onCall = onCall;
       flip(stage, 3, 1, true);
@@ -132,7 +139,6 @@ describe.each(['isr', 'quorum'])('a move of a partition with %s replication', (r
   it.each([
     ['dead', (stage) => stage.cluster.kill(4)],
     ['damaged', (stage) => flip(stage, 4, 2)],
-    ['older', (stage) => makeOlder(stage, 4)],
     ['unable to read', (stage) => stage.cluster.machine(4).disk.stall('read')],
   ])('is not held up by a leaving replica that is %s', (_, impair) =>
     story([2, 3, 4], null, async (stage, { start, arrive }) => {

@@ -54,8 +54,8 @@ export function listAsWritten({ cluster }, node, index = 0) {
   log.set.onListRebuilt(list);
 }
 
-/** The node answers the calls of a verification as an older release does. */
-export function makeOlder({ cluster }, node) {
+/** The node responds to the calls of a verification with an error. */
+export function refuseVerification({ cluster }, node) {
   const { rpc } = cluster.node(node).node;
   const onCall = rpc.onCall.bind(rpc);
   rpc.onCall = (from, item) => onCall(from, item.method?.startsWith('verify.') ? { ...item, method: 'unknown' } : item);
