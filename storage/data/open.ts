@@ -116,9 +116,7 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
     options.limits.journalFileBytes,
   );
   const parts = await construct(options, opened, found, replayed, files);
-  const mayDefer =
-    opened.identity.formatVersion >= DEFERRED_CHECKS_FORMAT &&
-    found.records.size > (options.checkedLogsMax ?? Infinity);
+  const mayDefer = defersChecks(options, opened, found);
   const powerLost = standing.kind === 'other-boot';
   const marked = powerLost ? markUnsyncedLossy(found.records, opened.identity.formatVersion) : [];
   await removeStaleRescued(disk, options.directory, found.records.values());
@@ -170,6 +168,14 @@ async function openInside(given: StoreOptions, opened: OpenedDirectory): Promise
     empty,
     mayDefer,
   });
+}
+
+function defersChecks(
+  { checkedLogsMax = Infinity }: StoreOptions,
+  { identity }: OpenedDirectory,
+  found: Found,
+): boolean {
+  return identity.formatVersion >= DEFERRED_CHECKS_FORMAT && found.records.size > checkedLogsMax;
 }
 
 /** Without its directory the log would fail. With an empty one, its segments are holes and it keeps its end. */
@@ -323,7 +329,7 @@ async function construct(
   replayed: Replay,
   files: JournalFiles,
 ) {
-  const { disk, clock, limits, directory, fatal, isRepairable, isPreview } = options;
+  const { disk, clock, limits, directory, fatal, isRepairable, isPreview, warn } = options;
   const life = found.checkpoint.life + 1;
   const { meta, sequences } = constructMeta(options, opened, life, (error) => host.noteSpace('key-value store', error));
   const logs = new Map<GroupId, DiskLog>();
@@ -357,19 +363,9 @@ async function construct(
   const host: LogHost = new LogHost({
     quarantine,
     space,
-    warn: options.warn,
+    warn,
     directory,
-    ports: {
-      disk,
-      clock,
-      files: segments,
-      buffers,
-      newSalt,
-      formatVersion,
-      isRepairable,
-      isPreview,
-      warn: options.warn,
-    },
+    ports: { disk, clock, files: segments, buffers, newSalt, formatVersion, isRepairable, isPreview, warn },
     clock,
     disk,
     journal,
