@@ -25,7 +25,7 @@ export class Wakeup {
   /** Resolves to false on timeout. */
   async until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
     const deadline = this.#clock.now() + timeoutMs;
-    while (!holds() && this.#clock.now() < deadline) await this.wait(deadline - this.#clock.now());
+    for (let leftMs = timeoutMs; !holds() && leftMs > 0; leftMs = deadline - this.#clock.now()) await this.wait(leftMs);
     return holds();
   }
 
