@@ -1,7 +1,7 @@
 /**
  * What the scenarios of `consume` share: keyed records on two topics, and members of a group that pause, stop and crash.
  *
- * Some records have old timestamps. Half of the groups start late, from `'latest'`. Their first member starts during a failover and
+ * Some or all records have old timestamps. Half of the groups start late, from `'latest'`. Their first member starts during a failover and
  * stops or crashes at once. Such a group must get every record that is sent after that member's `consume` has resolved.
  */
 import type { ConsumerRunner, Topics } from '../../../src/client/api/topics/topic-types.ts';
@@ -71,9 +71,11 @@ export class Group {
   async feed(user: User): Promise<boolean> {
     const context = this.#context;
     const { client } = connectNatively(context, user);
+    // One current timestamp would hide a start that is looked up by time.
+    const areAllOld = !user.oneIn(3);
     const send = async (number: number): Promise<readonly Input[]> => {
       const [topic, key, value] = [user.pick(...this.topics), `k${user.random.below(KEYS)}`, `record ${number}`];
-      const timestamp = user.pick(undefined, Math.floor(user.ports.clock.wallNow()) - OLD_MS);
+      const timestamp = areAllOld || user.oneIn(2) ? Math.floor(user.ports.clock.wallNow()) - OLD_MS : undefined;
       const isOwed = this.#isStartFixed;
       const sent = await orClientError(
         client.produce(topic, value, { key, timestamp, compression: user.pick('none', 'lz4') }),
