@@ -90,6 +90,17 @@ it('stores the start of all partitions when members start together', async () =>
   await expectSeen('new', 4);
 });
 
+it('resolves if its topic is deleted while it joins', async () => {
+  const { cluster, client, run, create } = await start({ settings: { 'group.initial.rebalance.delay.ms': 3000 } });
+  await create('t');
+  const starting = client.consume('t', ignore, LATEST);
+  await cluster.pass(1000);
+  await run(cluster.admin.deleteTopic('t'));
+  const consumer = await run(starting, 15_000);
+  await run(consumer.stop());
+  await expect(consumer.done).resolves.toBeUndefined();
+});
+
 describe('beside a member that reads another topic', () => {
   async function beside(handler) {
     const rig = await start();

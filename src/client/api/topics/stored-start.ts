@@ -22,6 +22,8 @@ const POLL_MS = 100;
 const REJOIN_MS = 3000;
 /** By then, a member that has died is removed. One that still stores nothing is another client, or may not read the topic. */
 const SILENT_MS = SESSION_TIMEOUT_MS + 2000;
+/** A node that lags behind may deny that a new topic exists. After this time, a missing topic counts as deleted. */
+const DENIAL_MS = 5000;
 
 export interface StoredStartContext {
   readonly kafka: KafkaClient;
@@ -46,9 +48,11 @@ export class StoredStart {
   /** `owed`: `consume` has resolved, and the start is stored at the first join. */
   #phase: 'reading' | 'waiting' | 'owed' | 'over' = 'reading';
   #hasJoined = false;
+  readonly #calledAt: number;
 
   constructor(context: StoredStartContext) {
     this.#context = context;
+    this.#calledAt = context.kafka.ports.clock.now();
     this.#unstored = placesOf(context.starts.topics);
   }
 
@@ -125,7 +129,9 @@ export class StoredStart {
       const isNew = place.partition >= (counts.get(place.topic) ?? Infinity);
       if (isNew || started.has(partitionName(place))) this.#stored.add(keyOf(place));
     }
-    const exists = ({ topic, topicId }: AssignedPartition): boolean => kafka.metadata.topics.get(topic)?.id === topicId;
+    const mayLag = kafka.ports.clock.now() - this.#calledAt < Math.min(DENIAL_MS, this.#timeoutMs / 2);
+    const exists = ({ topic, topicId }: AssignedPartition): boolean =>
+      mayLag || kafka.metadata.topics.get(topic)?.id === topicId;
     this.#unstored = this.#unstored.filter((place) => exists(place) && !this.#stored.has(keyOf(place)));
     wakeup.notify();
   }
