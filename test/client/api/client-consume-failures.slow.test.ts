@@ -123,7 +123,7 @@ describe('onDeadLetter', () => {
       calls.push(`${message.id} ${error.message}`);
       if (isDown) throw new Error('the database is down');
     };
-    const handler = (given) => Promise.all([given].flat().map(failOnLast));
+    const handler = (given) => failOnLast([given].flat().at(-1));
     await run(client.consume('t', handler, { group: 'g', maxAttempts: 1, onDeadLetter, ...options }));
     await cluster.until(() => calls.length === 3);
     expect([await values('t.g.dlq'), await committed()]).toEqual([[2], { 't-0': 2 }]);

@@ -57,9 +57,9 @@ describe('with a partition that has no leader', () => {
     await expectSeen('new', 3);
   });
 
-  it.each(['latest', 'a date'])('a consumer from %s gets later records with old timestamps', async (from) => {
+  it.each(['latest', 'a time'])('a consumer from %s gets later records with old timestamps', async (from) => {
     const { cluster, member, revive, sendAll, expectSeen } = await withoutLeader();
-    await member({ from: from === 'latest' ? from : new Date(cluster.client().ports.clock.wallNow()) }, 3000);
+    await member({ from: from === 'latest' ? from : Math.floor(cluster.client().ports.clock.wallNow()) }, 3000);
     await revive();
     await sendAll('new', 3);
     await expectSeen('new', 3);
@@ -70,7 +70,7 @@ it.each(['isr', 'quorum'])('waits for the failover from a leader that hangs, wit
   const { cluster, client, run, member, sendAll, expectSeen } = await start({ nodes: 3 });
   await run(client.createTopic('t', { partitions: 3, config: { replication: mode } }));
   await sendAll('old', 3);
-  await cluster.pause(cluster.leader('t', 1));
+  cluster.pause(cluster.leader('t', 1));
   (await member(LATEST)).crash();
   await sendAll('new', 3);
   await member(LATEST);

@@ -109,7 +109,10 @@ describe('a partition', () => {
 
 describe('a start', () => {
   it('survives its text', () => {
-    fc.assert(fc.property(start, (each) => void expect(parseStart(formatStart(each))).toEqual(each)));
+    const property = fc.property(start, (each) => {
+      expect(parseStart(formatStart(each))).toEqual(each);
+    });
+    fc.assert(property);
   });
 
   it.each(['', 'x', '-1', 'term:', 'term:1,offset:2', '1.5'])('is not %j', (text) => {
