@@ -20,10 +20,14 @@ import type { DiskOperation } from '../sim/index.ts';
 import { violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { pick, shuffled } from './harm.ts';
-import type { CampaignShape } from './shape.ts';
 
 const MISHAPS = { 'no-space': noSpace, 'stray-file': strayFile, 'lost-volume': lostVolume } as const;
 export type Mishap = keyof typeof MISHAPS;
+
+interface MishapShape {
+  readonly flush: string;
+  readonly mishaps?: readonly Mishap[];
+}
 
 /** The node with the replicas. It is no voter, so the controller outlives its disk. */
 const NODE = 2;
@@ -122,7 +126,7 @@ class Scene {
   }
 }
 
-export async function diskMishaps(stage: Stage, { flush, mishaps = [] }: CampaignShape, random: Random): Promise<void> {
+export async function diskMishaps(stage: Stage, { flush, mishaps = [] }: MishapShape, random: Random): Promise<void> {
   // Batches are synced in their segment, or copied into the journal.
   const sizes = { checkpoint: 65_536, ...(random.below(4) > 0 && { journalReference: 64 }) };
   const options = {
