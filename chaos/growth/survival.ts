@@ -24,12 +24,7 @@ export async function claimedFailures(stage: GrowthStage): Promise<number> {
   const claimed = membership?.toleratedFailures ?? 0;
   const serving = unfenced().flatMap((each) => (stage.drained.has(each.node) ? [] : each.node));
   checked('N9');
-  if (
-    verdict === 'healthy' &&
-    claimed === 0 &&
-    serving.length >= 3 &&
-    stage.shape.mode !== 'off'
-  )
+  if (verdict === 'healthy' && claimed === 0 && serving.length >= 3 && stage.shape.mode !== 'off')
     violated('N9', `the nodes ${serving.join()} are healthy, and survive no failure`);
   return claimed;
 }

@@ -93,7 +93,7 @@ export async function checkHealed(nodes: LogNodes): Promise<void> {
     ...nodes.problems(),
     ...nodes.numbers().flatMap((node) =>
       [...(nodes.process(node)?.logs.values() ?? [])].flatMap((log) => {
-        const { name, damaged = [], problems } = log.status();
+        const { name, damaged, problems } = log.status();
         return damaged.length === 0 ? [] : [`${name} on node ${node}: ${problems.join('; ')}`];
       }),
     ),

@@ -48,7 +48,7 @@ it("advises no redrive for the dead letters of a topic's consumer", async () => 
   await cluster.until((await cluster.until(jobs.receive()))[0].reject());
   await cluster.pass(5000);
   const findings = await cluster.until(checkQueues(context, { stuckAfter: 60, observe: 1 }));
-  expect(findings.map(({ fix }) => fix).sort()).toEqual([
+  expect(findings.map(({ fix }) => String(fix)).sort()).toEqual([
     expect.stringContaining('dlq redrive jobs.dlq'),
     expect.stringMatching(/orders.billing.dlq.*with a worker on this queue$/),
   ]);

@@ -172,7 +172,7 @@ export class CrashRun {
     for (;;) {
       const log = await this.#alive(store.openLog(group, directory, settings));
       const isFull = this.rig.machine.disk.capacityBytes < Number.POSITIVE_INFINITY;
-      if (log.failure?.kind !== 'disk' || !isFull) return log;
+      if ((log.failure?.kind !== 'disk' && log.failure?.kind !== 'unmade') || !isFull) return log;
       await this.#alive(this.#pause());
     }
   }

@@ -1,5 +1,6 @@
 /**
- * A frame's header in a cluster at the floor or above: a zero byte, which begins no protobuf message, and then the items, each after its kind.
+ * A frame's header in a cluster at the floor or above: a zero byte, which begins no protobuf message, and then the
+ * items, each after its kind.
  *
  * ```
  *  1 append    group | term, progress id, previous offset and term, term start, high watermark, log start, round, batch count

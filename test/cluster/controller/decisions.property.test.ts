@@ -339,7 +339,7 @@ describe('random histories of the cluster', () => {
         expect(decodeImage(encodeImage(image))).toEqual({ kind: 'image', image });
         for (const record of records) expect(decodeRecord(encodeRecord(record))).toEqual({ kind: 'record', record });
       }),
-      { seed: SEED, numRuns: 120 },
+      { seed: SEED, numRuns: 240 },
     );
     for (const times of Object.values(reached)) expect(times).toBeGreaterThan(20);
   });

@@ -1,3 +1,4 @@
+/** The records that migrate stored metadata when a cluster raises itself to the floor. */
 import { expect, it } from 'vitest';
 import { floorRecords } from '../../../src/cluster/controller/membership/migrations.ts';
 import { applyRecords, emptyImage } from '../../../src/cluster/metadata/index.ts';

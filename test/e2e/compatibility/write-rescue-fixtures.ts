@@ -1,4 +1,7 @@
-/** `npm run task -- rescue:fixtures COMMIT [built directory]`: archives a release's directories after a rescue's plan, and after its end. */
+/**
+ * `npm run task -- rescue:fixtures COMMIT [built directory]`: archives a release's directories after a rescue's plan,
+ * and after its end.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
