@@ -24,6 +24,9 @@ const ACCEPTED = {
   lost: { from: 24, to: 40 },
   damage: '/data/0.log at byte 4000: the CRC does not match',
   aside: ['/data/0.log.damaged', '/data/1.log.damaged'],
+  gaps: [],
+  withheld: [],
+  unasked: [],
 };
 
 /** A partition of nodes 1 to 3 unless `replicas` says so; `failed` names those whose logs have failed. */
