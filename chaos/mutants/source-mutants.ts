@@ -70,6 +70,7 @@ export const SOURCE_SUITES = {
   raft: { list: 'test/raft/mutants.json', args: () => vitest('test/raft') },
   storage: { list: 'test/storage/mutants.json', args: ({ caughtBy = 'test/storage' }) => vitest(caughtBy) },
   model: { list: 'test/cluster/mutants.json', args: () => vitest('test/cluster/cluster-model') },
+  memory: { list: 'test/cluster/memory/mutants.json', args: () => vitest('test/cluster/memory') },
   rescue: {
     list: 'test/node/rescue/mutants.json',
     args: () => [...vitest('test/node/rescue/disasters'), '-t', 'TEST_SEED'],

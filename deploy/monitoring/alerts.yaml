@@ -106,6 +106,13 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} will be full within four hours'
           description: 'Lower the retention, move partitions or add space.'
+      - alert: FlotillaStateMemoryFilling
+        expr: flotilla_state_memory_bytes / flotilla_state_memory_limit_bytes >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has used 80% of its memory for {{ $labels.kind }}'
+          description: '`flotilla doctor` names what has grown. Delete it, or give the nodes more memory.'
       - alert: FlotillaOfflineReplicas
         expr: flotilla_offline_replicas > 0
         for: 5m

@@ -47,6 +47,7 @@ export interface SeenNode {
   readonly integrity: QuorumView['integrity'];
   readonly links: QuorumView['links'];
   readonly refusedPeers: QuorumView['refusedPeers'];
+  readonly memoryWarnings: QuorumView['memoryWarnings'];
 }
 
 interface NodeStatus {
@@ -202,6 +203,7 @@ export class ClusterAccess {
           integrity: quorum?.integrity,
           links: quorum?.links,
           refusedPeers: quorum?.refusedPeers,
+          memoryWarnings: quorum?.memoryWarnings,
         },
       ];
     });

@@ -4,6 +4,8 @@
  */
 import type { NodeId } from '../../raft/index.ts';
 import type { BrokerLifecycle, Controller } from '../cluster/controller/index.ts';
+import { reportMetadataUsage } from '../cluster/memory/index.ts';
+import type { StateMemory } from '../cluster/memory/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import type { Coordinators } from '../coordinators/index.ts';
 import type { ControllerRequests, Hosting } from '../partition/index.ts';
@@ -50,6 +52,8 @@ interface OrderedNode extends Readonly<Record<Listed, Service>> {
   readonly clients: ClientServer;
   readonly lifecycle: BrokerLifecycle;
   readonly rescue: RescueWatch;
+  readonly memory: StateMemory;
+  image(): MetadataImage;
 }
 
 /** The services that the node does not expose. */
@@ -75,6 +79,7 @@ export function orderServices(node: OrderedNode, own: PrivateServices): readonly
     belowFloorToo(own.peers),
     { onImage: (image, changes) => warnAboutTopics(node, image, changes) },
     node.heldNames,
+    { start: () => reportMetadataUsage(node.memory, node.options.config.node, () => node.image()) },
     { onImage: (_image, changes) => deleteOffsets(node, changes) },
     // `start-sequence.ts` starts it before the listeners.
     { onImage: (image) => node.security.onImage(image), stop: () => node.security.stop() },

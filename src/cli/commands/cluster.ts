@@ -81,7 +81,9 @@ async function seenStatus(access: ClusterAccess): Promise<SeenStatus> {
   // A replaced node calls only the nodes that it knows.
   const warnings = [
     ...new Set(
-      [status.warnings, ...[...nodes.values()].map((seen) => seen.refusedPeers)].flatMap((each) => each ?? []),
+      [status.warnings, ...[...nodes.values()].flatMap((seen) => [seen.refusedPeers, seen.memoryWarnings])].flatMap(
+        (each) => each ?? [],
+      ),
     ),
   ];
   return {

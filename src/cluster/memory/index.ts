@@ -4,3 +4,12 @@ export { clusterLimit, kindLimit, mebibytes, memoryRemedy, nodeLimit, noMemoryFo
 export type { StateKind } from './kinds.ts';
 export { StateMemory, WARNING_SHARE } from './state-memory.ts';
 export type { KindUsage, UsageSource } from './state-memory.ts';
+export {
+  registryBytesMax,
+  reportMetadataUsage,
+  routingBytesMax,
+  securityBytes,
+  securityEntries,
+} from './metadata-usage.ts';
+export { chargedNodes, metadataCost, ReplicaCharges, replicaCost, replicaLimit } from './replica-charges.ts';
+export type { Purpose } from './replica-charges.ts';

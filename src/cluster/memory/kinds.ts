@@ -23,7 +23,7 @@ export const STATE_KINDS = {
     label: 'topics and queues',
     share: 0.55,
     // Every node pays for `topic` and `partition`. A node with a replica also pays for that.
-    costs: { topic: 4 * KIB, partition: KIB, topicReplica: 20 * KIB, queueReplica: 56 * KIB },
+    costs: { topic: 3 * KIB, partition: KIB, topicReplica: 22 * KIB, queueReplica: 60 * KIB },
     remedy: 'use fewer partitions, delete unused topics or queues, add nodes',
   },
   groups: {

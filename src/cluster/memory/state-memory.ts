@@ -27,6 +27,7 @@ export class StateMemory {
   /** Undefined: unknown, which limits nothing. */
   readonly stateBytes: number | undefined;
   readonly #sources = new Map<StateKind, UsageSource>();
+  readonly #described = new Map<StateKind, { readonly bytes: number; readonly text: string }>();
 
   constructor(stateBytes?: number) {
     this.stateBytes = stateBytes;
@@ -45,8 +46,16 @@ export class StateMemory {
   usage(): readonly KindUsage[] {
     return [...this.#sources].map(([kind, source]) => {
       const [bytes, limit] = [source.bytes(), source.limit?.() ?? this.limit(kind)];
-      const grown = bytes > 0 && bytes >= limit * WARNING_SHARE ? source.describe() : null;
+      const grown = bytes > 0 && bytes >= limit * WARNING_SHARE ? this.#describe(kind, source, bytes) : null;
       return { kind, bytes, limitBytes: Number.isFinite(limit) ? limit : null, grown };
     });
+  }
+
+  /** Every health check asks, so a description is kept until the usage changes. */
+  #describe(kind: StateKind, source: UsageSource, bytes: number): string {
+    const known = this.#described.get(kind);
+    const text = known?.bytes === bytes ? known.text : source.describe();
+    this.#described.set(kind, { bytes, text });
+    return text;
   }
 }

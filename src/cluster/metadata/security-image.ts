@@ -83,6 +83,8 @@ export interface SecurityImage {
   readonly bootstrapped: readonly string[];
   /** Secret from which all nodes derive the same salt for an unknown user. Taken from the first credential. */
   readonly decoySeed: string;
+  /** The length of all entries as JSON, for the memory limit. */
+  readonly characters: number;
 }
 
 export type SecurityRecord =
@@ -113,6 +115,7 @@ export function emptySecurity(): SecurityImage {
     quotas: new Map(),
     bootstrapped: [],
     decoySeed: '',
+    characters: 0,
   };
 }
 
@@ -144,12 +147,12 @@ export function applySecurity(base: SecurityImage, records: readonly SecurityRec
   let permissions: Map<string, VhostPermission> | undefined;
   let acls: PersistentMap<Acl> | undefined;
   let quotas: Map<string, QuotaEntry> | undefined;
-  let { bootstrapped, decoySeed } = base;
+  let { bootstrapped, decoySeed, characters } = base;
   for (const record of records) {
     switch (record.kind) {
       case 'user-set':
         users ??= new Map(base.users);
-        setOrDelete(users, record.name, record.credentials.length > 0 ? record.credentials : null);
+        characters += setOrDelete(users, record.name, record.credentials.length > 0 ? record.credentials : null);
         decoySeed ||= record.credentials[0]?.serverKey.slice(0, DECOY_SEED_LENGTH) ?? '';
         break;
       case 'user-bootstrapped':
@@ -157,24 +160,26 @@ export function applySecurity(base: SecurityImage, records: readonly SecurityRec
         break;
       case 'account-set':
         accounts ??= new Map(base.accounts);
-        setOrDelete(accounts, record.name, record.account);
+        characters += setOrDelete(accounts, record.name, record.account);
         break;
       case 'permission-set': {
         const { user, vhost, patterns } = record;
         permissions ??= new Map(base.permissions);
-        setOrDelete(permissions, permissionKey(record), patterns && { user, vhost, ...patterns });
+        characters += setOrDelete(permissions, permissionKey(record), patterns && { user, vhost, ...patterns });
         break;
       }
       case 'acl-added':
       case 'acl-removed':
         acls ??= PersistentMap.from(base.acls);
+        characters +=
+          lengthOf('', record.kind === 'acl-added' ? record.acl : null) - lengthOf('', acls.get(aclKey(record.acl)));
         acls =
           record.kind === 'acl-added' ? acls.with(aclKey(record.acl), record.acl) : acls.without(aclKey(record.acl));
         break;
       case 'quota-set': {
         const { entity, values } = record;
         quotas ??= new Map(base.quotas);
-        setOrDelete(quotas, quotaKey(entity), Object.keys(values).length > 0 ? { entity, values } : null);
+        characters += setOrDelete(quotas, quotaKey(entity), Object.keys(values).length > 0 ? { entity, values } : null);
       }
     }
   }
@@ -186,10 +191,18 @@ export function applySecurity(base: SecurityImage, records: readonly SecurityRec
     quotas: quotas ?? base.quotas,
     bootstrapped,
     decoySeed,
+    characters,
   };
 }
 
-function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | null): void {
+function lengthOf(key: string, value: unknown): number {
+  return value == null ? 0 : key.length + JSON.stringify(value).length;
+}
+
+/** Returns the change in characters. */
+function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | null): number {
+  const change = lengthOf(key, value) - lengthOf(key, map.get(key));
   if (value === null) map.delete(key);
   else map.set(key, value);
+  return change;
 }

@@ -12,7 +12,7 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { byteRate, bytes, count, counted, duration, roundTrip, short } from '../state/format.ts';
+import { byteRate, bytes, count, counted, duration, roundTrip, short, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import type { Live } from '../state/live.ts';
 
@@ -189,6 +189,13 @@ function Overview({ cluster }: { cluster: Cluster }): VNode {
   return (
     <>
       <HealthNotice of={cluster.health} />
+      {nodes
+        .flatMap(({ live }) => live?.memoryWarnings ?? [])
+        .map((line) => (
+          <Notice key={line} tone="warn">
+            {visible(line)}
+          </Notice>
+        ))}
       <div class="stats">
         <Stat
           label={isUnknown ? 'Nodes reached' : 'Nodes up'}

@@ -197,6 +197,8 @@ export interface QuorumView {
   readonly links?: readonly LinkView[];
   /** Sentences about the callers that it has lately refused, because another data directory has their node id. */
   readonly refusedPeers?: readonly string[];
+  /** One for each kind of state that is near its memory limit. */
+  readonly memoryWarnings?: readonly string[];
   readonly members: readonly QuorumMember[];
 }
 

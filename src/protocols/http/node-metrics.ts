@@ -9,6 +9,7 @@ import type { SubscriptionStats } from '../../queue/engine/index.ts';
 import { counter, gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { ClusterStatusView } from './admin-view.ts';
+import { memoryMetrics } from './memory-view.ts';
 import type { ObservedNode } from './observed-node.ts';
 
 export function histogram(
@@ -57,6 +58,7 @@ export function* nodeMetrics(
   return [
     gauge('up', '1 while the node is running.', 1),
     gauge('resident_bytes', 'Resident memory of the process.', ports.host.residentBytes()),
+    ...memoryMetrics(node),
     counter('cpu_seconds_total', 'CPU time of the process.', ports.host.cpuSeconds()),
     ...clientMetrics(node),
     gauge('controller', '1 if this node is the controller.', status.controller === status.node ? 1 : 0),

@@ -57,6 +57,7 @@ import {
 } from './node-metrics.ts';
 import { sizeMetrics } from './node-sizes.ts';
 import type { ObservedNode } from './observed-node.ts';
+import { memoryWarningLines } from './memory-view.ts';
 import { refusedSends, waitingForSpace, writeFailure } from './space-view.ts';
 import type { LagReport } from '../../coordinators/index.ts';
 import { linkMetrics, linkViews } from './link-view.ts';
@@ -197,7 +198,7 @@ export class NodeView implements AdminView {
       nodes: metadata === null ? [] : [ownFindings(this.#node)],
     });
     const warnings = settingWarnings(image).map(({ message, fix }) => `${message}; ${fix}`);
-    warnings.push(...refusedPeerLines(this.#node));
+    warnings.push(...refusedPeerLines(this.#node), ...memoryWarningLines(this.#node));
     const waiting = metadata === null ? [] : this.#node.controller.waitingMoves();
     return {
       node: this.#node.options.config.node,
@@ -284,6 +285,7 @@ export class NodeView implements AdminView {
       integrity: integrityView(this.#node),
       links: linkViews(this.#node),
       refusedPeers: refusedPeerLines(this.#node),
+      memoryWarnings: memoryWarningLines(this.#node),
       members: [...voters.map(({ node }) => member(node, 'voter')), ...others.map((node) => member(node, 'observer'))],
     };
   }

@@ -43,6 +43,8 @@ export async function changeTopic(
       : await commands.submit(command, TIMEOUT);
   if (outcome.kind !== 'answer') return queueError('unavailable', noAnswer(outcome).message);
   const [result] = outcome.answer;
+  if (result?.kind === 'refused' && result.refusal.lacksMemory === true)
+    return queueError('full', result.refusal.message);
   if (result?.kind === 'refused' && !['topic-already-exists', 'unknown-topic-id'].includes(result.refusal.reason))
     return queueError(result.refusal.reason === 'not-leader' ? 'unavailable' : 'invalid', result.refusal.message);
   if (!(await untilApplied(isApplied, TIMEOUT))) return NOT_APPLIED;

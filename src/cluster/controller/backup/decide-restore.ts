@@ -4,6 +4,7 @@
  * The command carries the records that would rebuild it. Each passes the checks of the command that usually writes it, and an entry
  * that exists is never changed, so the command can be repeated.
  */
+import { clusterLimit, noMemoryFor, registryBytesMax } from '../../memory/index.ts';
 import { Buffer } from 'node:buffer';
 import {
   applyRecords,
@@ -24,6 +25,7 @@ import { applySchemaChange, missingPart, REGISTRY_BYTES_MAX, schemaKey } from '.
 import type { SchemaChange, SchemaState } from '../../metadata/schemas/index.ts';
 import { placementRecords } from '../autopilot/decide-autopilot.ts';
 import { decideAlterUsers, decideCreateAcls } from '../security/decide-access.ts';
+import { refuseSecurityGrowth } from '../security/security-room.ts';
 import { decideAlterConfigs } from '../topics/decide-config.ts';
 import type { ConfigResource } from '../topics/decide-config.ts';
 import { refused, SECURITY_ENTRIES_MAX } from '../commands/decide-items.ts';
@@ -103,7 +105,9 @@ export function decideRestore(
         current = applyRecords(current, verdict, current.end, current.term);
     }
   }
-  const schemas = schemaRecords(image.schemas, schemaChanges, command.validateOnly);
+  const full = refuseSecurityGrowth(image, records);
+  if (full !== null) return refuse({ kind: 'refused', refusal: full });
+  const schemas = schemaRecords(image, schemaChanges, command.validateOnly);
   if (typeof schemas === 'string') return refuse(refused('invalid-request', `cannot restore the schemas: ${schemas}`));
   return {
     records: command.validateOnly ? [] : [...records, ...schemas],
@@ -112,10 +116,10 @@ export function decideRestore(
 }
 
 /** A conflict refuses the command: with another schema under its id, a restored record would be decoded wrongly. */
-function schemaRecords(schemas: SchemaState, changes: readonly SchemaChange[], validateOnly: boolean): Verdict {
+function schemaRecords(image: MetadataImage, changes: readonly SchemaChange[], validateOnly: boolean): Verdict {
   const records: MetadataRecord[] = [];
   const conflicts: string[] = [];
-  let current = schemas;
+  let current: SchemaState = image.schemas;
   for (const wanted of changes) {
     const change = missingPart(current, wanted, conflicts);
     if (conflicts[0] !== undefined) return conflicts[0];
@@ -129,9 +133,10 @@ function schemaRecords(schemas: SchemaState, changes: readonly SchemaChange[], v
     current = applySchemaChange(current, change);
     records.push({ kind: 'schema-changed', change });
   }
+  if (current.bytes <= Math.max(registryBytesMax(image), image.schemas.bytes)) return records;
   return current.bytes > REGISTRY_BYTES_MAX
     ? `the registry would exceed its limit of ${REGISTRY_BYTES_MAX} bytes`
-    : records;
+    : noMemoryFor('schemas', clusterLimit(image, 'schemas'));
 }
 
 /** Null: no backup holds such a record. */

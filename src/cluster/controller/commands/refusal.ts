@@ -10,6 +10,8 @@ export interface Refusal {
   readonly message: string;
   /** The command can succeed once nodes that the cluster knows have started. */
   readonly awaitsNodes?: true;
+  /** It would exceed a limit of the state memory. This is no reason of its own, because release 0.8.0 has no code for one. */
+  readonly lacksMemory?: true;
 }
 
 /** Reason → Kafka error code. */
@@ -49,15 +51,21 @@ export const KAFKA_ERROR_OF = {
   'producer-ids-exhausted': -1,
 } as const;
 
+const POLICY_VIOLATION = 44;
+
 export type RefusalReason = keyof typeof KAFKA_ERROR_OF;
 
 /** The Kafka error code of a refusal. */
 export function kafkaErrorOf(refusal: Refusal): number {
-  return KAFKA_ERROR_OF[refusal.reason];
+  return refusal.lacksMemory === true ? POLICY_VIOLATION : KAFKA_ERROR_OF[refusal.reason];
 }
 
 export function refusal(reason: RefusalReason, message: string): Refusal {
   return { reason, message };
+}
+
+export function memoryRefusal(reason: RefusalReason, message: string): Refusal {
+  return { reason, message, lacksMemory: true };
 }
 
 /** Result of one item of a command. */

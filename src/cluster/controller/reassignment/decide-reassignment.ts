@@ -4,6 +4,8 @@
  */
 import { nodeId, present, sameVoters } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
+import { chargedNodes, replicaCost } from '../../memory/index.ts';
+import type { Purpose } from '../../memory/index.ts';
 import {
   addingReplicas,
   applyRecords,
@@ -117,6 +119,7 @@ export function decideReassignPartitions(
   const twice = repeated(command.partitions.map(nameOf));
   const records: PartitionChanged[] = [];
   const wishes = new Map<Topic, Wish>();
+  const room = context.totals.room(image);
   const answer = command.partitions.map((item): Results[number] => {
     const refuse = (why: Refusal): Results[number] => ({ kind: 'refused', refusal: why });
     const topic = image.topicsByName.get(item.topic);
@@ -131,6 +134,11 @@ export function decideReassignPartitions(
       return done({ version: partition.version });
     const target = targetOf(image, topic, partition, item, command.allowReplicationFactorChange);
     if ('reason' in target) return refuse(target);
+    const nodes = target.filter((node) => !chargedNodes(partition).includes(node));
+    const addition = { metadataBytes: 0, nodes, replicaBytes: replicaCost(topic) };
+    const full = nodes.length === 0 ? null : room.refuse(addition, purposeOf(image, topic, partition, target));
+    if (full !== null) return refuse(full);
+    room.take(addition);
     const current = partition.reassignment ?? { original: partition.replicas, target: partition.replicas };
     const wish = wishes.get(topic) ?? { pins: [] };
     wishes.set(topic, wish);
@@ -157,6 +165,13 @@ export function decideReassignPartitions(
     placementRecords(topic, { ...wanted, pinned: withPins(topic, pins) }),
   );
   return { records: [...records, ...placements], answer };
+}
+
+/** A move is a repair if it replaces a replica whose node is down, removed or being drained. */
+function purposeOf(image: MetadataImage, topic: Topic, partition: Partition, target: readonly NodeId[]): Purpose {
+  const isReplaced = (node: NodeId): boolean => !target.includes(node) && availabilityOf(image, node) !== 'available';
+  if (partition.replicas.some(isReplaced) || runningRescue(image) != null) return 'repair';
+  return topic.internal ? 'reserve' : 'growth';
 }
 
 /**

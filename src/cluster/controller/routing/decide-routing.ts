@@ -172,7 +172,8 @@ function queueRecords(
   );
   const [result] = answer;
   if (result?.kind !== 'refused') return [...replaced, ...records];
-  const { reason, message, awaitsNodes } = result.refusal;
+  const { reason, message, awaitsNodes, lacksMemory } = result.refusal;
+  if (lacksMemory === true) return { kind: 'error', code: 'full', message };
   const code = reason === 'not-leader' ? 'unavailable' : 'invalid';
   return { kind: 'error', code, message, ...(awaitsNodes && { awaitsNodes }) };
 }

@@ -1,5 +1,6 @@
 /** Whether the routing table accepts a change, by RabbitMQ's rules. Nodes use this too, to answer a redeclaration themselves. */
 import type { NodeId } from '../../../../raft/index.ts';
+import { clusterLimit, noMemoryFor, routingBytesMax } from '../../memory/index.ts';
 import { isTransient, queueMode, topicConfig } from '../../metadata/index.ts';
 import type { MetadataImage, Topic } from '../../metadata/index.ts';
 import * as routing from '../../metadata/routing/index.ts';
@@ -87,10 +88,13 @@ export function judgeRouting(image: MetadataImage, command: ChangeRouting): Rout
   }
 }
 
-function admit({ routing: table }: MetadataImage, vhost: string, bytes: number): RoutingVerdict {
+function admit(image: MetadataImage, vhost: string, bytes: number): RoutingVerdict {
+  const { routing: table } = image;
   if (!table.vhosts.has(vhost)) return unknownVhost(vhost);
-  return table.bytes + bytes <= LIMITS.tableBytes
-    ? 'apply'
+  const bytesMax = routingBytesMax(image);
+  if (bytes <= 0 || table.bytes + bytes <= bytesMax) return 'apply';
+  return bytesMax < LIMITS.tableBytes
+    ? refuse('full', noMemoryFor('routing', clusterLimit(image, 'routing')))
     : refuse(
         'full',
         `the routing table has reached ${LIMITS.tableBytes} bytes: delete unused bindings, queues or exchanges`,
@@ -134,7 +138,7 @@ function judgePolicy(image: MetadataImage, scope: routing.PolicyScope, policy: r
       'full',
       `a vhost has at most ${complexMax} policies whose pattern has more than text, dots and anchors: use one like ^orders$`,
     );
-  return admit(image, vhost, routing.sizeOf(policy));
+  return admit(image, vhost, routing.sizeOf(policy) - (existing === undefined ? 0 : routing.sizeOf(existing)));
 }
 
 function shown(value: ArgumentValue | undefined): string {

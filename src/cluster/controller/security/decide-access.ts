@@ -20,6 +20,7 @@ import type { AdminEntry, Fields } from '../commands/entry.ts';
 import { done } from '../commands/refusal.ts';
 import type { ItemResult } from '../commands/refusal.ts';
 import * as is from '../commands/shapes.ts';
+import { withinSecurityLimit } from './security-room.ts';
 
 /** Filters times ACLs in one request: bounds the time that the controller spends on it. */
 const COMPARISONS_MAX = 10_000_000;
@@ -44,7 +45,7 @@ function aclFields(): Fields<Acl> {
 export const CREATE_ACLS: AdminEntry<CreateAcls, readonly ItemResult[]> = {
   sender: 'admin',
   fields: () => ({ acls: is.list(is.object(aclFields())) }),
-  decide: decideCreateAcls,
+  decide: (image, command) => withinSecurityLimit(image, decideCreateAcls(image, command)),
 };
 
 export function decideCreateAcls(image: MetadataImage, command: CreateAcls): Decision<readonly ItemResult[]> {
@@ -121,7 +122,10 @@ export const ALTER_USERS: AdminEntry<AlterUsers, readonly ItemResult[]> = {
     ),
     bootstrap: is.flag,
   }),
-  decide: decideAlterUsers,
+  decide(image, command) {
+    const decision = decideAlterUsers(image, command);
+    return command.bootstrap ? decision : withinSecurityLimit(image, decision);
+  },
 };
 
 export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Decision<readonly ItemResult[]> {

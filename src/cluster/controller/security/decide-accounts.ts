@@ -29,6 +29,7 @@ import { done } from '../commands/refusal.ts';
 import type { ItemResult } from '../commands/refusal.ts';
 import * as is from '../commands/shapes.ts';
 import type { Shape } from '../commands/shapes.ts';
+import { withinSecurityLimit } from './security-room.ts';
 
 type Owner = Pick<VhostPermission, 'user' | 'vhost'>;
 
@@ -118,7 +119,7 @@ export const CHANGE_ACCOUNTS: AdminEntry<ChangeAccounts, ChangeAccountsAnswer> =
     });
     return { changes: is.list(accountChange) };
   },
-  decide: decideChangeAccounts,
+  decide: (image, command) => withinSecurityLimit(image, decideChangeAccounts(image, command)),
 };
 
 /** Decides at least the first change. Near a limit it decides only that one, because the checks do not count the others. */

@@ -7,6 +7,7 @@ import type { AdminEntry } from '../commands/entry.ts';
 import { done } from '../commands/refusal.ts';
 import type { ItemResult } from '../commands/refusal.ts';
 import * as is from '../commands/shapes.ts';
+import { withinSecurityLimit } from './security-room.ts';
 
 export interface QuotaChange {
   readonly entity: QuotaEntity;
@@ -29,7 +30,7 @@ export const ALTER_QUOTAS: AdminEntry<AlterQuotas, readonly ItemResult[]> = {
     });
     return { entries: is.list(quotaChange), validateOnly: is.flag };
   },
-  decide: decideAlterQuotas,
+  decide: (image, command) => withinSecurityLimit(image, decideAlterQuotas(image, command)),
 };
 
 export function decideAlterQuotas(image: MetadataImage, command: AlterQuotas): Decision<readonly ItemResult[]> {

@@ -3,6 +3,7 @@
  *
  * The controller parses no schema. The node that took the request does that, and sends the basis of its verdict along.
  */
+import { clusterLimit, noMemoryFor, registryBytesMax } from '../../memory/index.ts';
 import type { MetadataImage } from '../../metadata/index.ts';
 import {
   applySchemaChange,
@@ -155,7 +156,7 @@ export const CHANGE_SCHEMAS: AdminEntry<ChangeSchemas, SchemaAnswer> = {
 
 export function decideSchemas(image: MetadataImage, { operation }: ChangeSchemas): Decision<SchemaAnswer> {
   const { schemas } = image;
-  const plan = withinLimit(schemas, planOf(schemas, operation));
+  const plan = withinLimit(image, planOf(schemas, operation));
   if ('reason' in plan) return { records: [], answer: { revision: schemas.revision, versions: [], refusal: plan } };
   return {
     records: plan.changes.map((change) => ({ kind: 'schema-changed', change })),
@@ -177,8 +178,12 @@ function scopeOf(subject: string): string {
   return subject === GLOBAL ? 'The registry' : `Subject '${subject}'`;
 }
 
-function withinLimit(state: SchemaState, plan: Plan): Plan {
-  if ('reason' in plan || plan.changes.reduce(applySchemaChange, state).bytes <= REGISTRY_BYTES_MAX) return plan;
+function withinLimit(image: MetadataImage, plan: Plan): Plan {
+  if ('reason' in plan) return plan;
+  const { bytes } = plan.changes.reduce(applySchemaChange, image.schemas);
+  if (bytes <= Math.max(registryBytesMax(image), image.schemas.bytes)) return plan;
+  if (bytes <= REGISTRY_BYTES_MAX)
+    return refused('not-permitted', noMemoryFor('schemas', clusterLimit(image, 'schemas')));
   return refused(
     'not-permitted',
     `The registry is full (${REGISTRY_BYTES_MAX} bytes); delete unused subjects permanently`,

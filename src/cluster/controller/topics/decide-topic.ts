@@ -5,6 +5,7 @@
  */
 import { nodeId } from '../../../../raft/index.ts';
 import type { NodeId, Random } from '../../../../raft/index.ts';
+import { metadataCost, replicaCost } from '../../memory/index.ts';
 import {
   brokerConfig,
   collisionKey,
@@ -14,6 +15,7 @@ import {
   integerOf,
   countMachines,
   growingFactor,
+  HALF_TOPIC_PREFIX,
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
@@ -49,6 +51,7 @@ import { refuseRepeated, repeated } from '../commands/repeated.ts';
 import type { ItemResult, Refusal } from '../commands/refusal.ts';
 import * as is from '../commands/shapes.ts';
 import type { Shape } from '../commands/shapes.ts';
+import type { Addition, ReplicaRoom } from '../placement/replica-room.ts';
 import { addLoad, invalidAssignments, partitionCreated, place } from '../placement/topic-placement.ts';
 import type { Assignments, Load } from '../placement/topic-placement.ts';
 import type { TopicTotals } from './topic-totals.ts';
@@ -59,6 +62,7 @@ const QUEUE_ID_DRAWS_MAX = 1000;
 interface Progress {
   readonly records: MetadataRecord[];
   readonly load: Load;
+  readonly room: ReplicaRoom;
   /** Of the topics that existed before the command. */
   readonly totals: TopicTotals;
   readonly topicIds: Set<string>;
@@ -136,6 +140,7 @@ export function decideCreateTopics(
   const progress: Progress = {
     records: [],
     load: totals.load(),
+    room: totals.room(image),
     totals,
     topicIds: new Set(),
     queueNumbers: new Set(),
@@ -178,9 +183,14 @@ function createTopic(
     refuseQueue(configs) ??
     (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
   if (refused !== null) return refused;
-  const leaderRacks = preferredRacks(image, { configs: new Map(configs.map(({ key, value }) => [key, value])) });
+  const configured = { configs: new Map(configs.map(({ key, value }) => [key, value])) };
+  const leaderRacks = preferredRacks(image, configured);
   const assignments = assign(image, topic, progress, { ...context, leaderRacks });
   if ('reason' in assignments) return assignments;
+  const addition = additionOf(configured, 1, assignments);
+  const full = refuseMemory(image, topic, assignments.length, progress.room, addition);
+  if (full !== null) return full;
+  progress.room.take(addition);
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
   const { idPrefix = '' } = topic;
@@ -207,6 +217,34 @@ function createTopic(
   const pinned = withPins({}, [...(named ?? [])]);
   progress.records.push(...placementRecords({ id: topicId }, { ...wanted, pinned }));
   return { topicId, partitions: assignments.length, replicationFactor, configs };
+}
+
+function additionOf(topic: Pick<Topic, 'configs'>, topics: number, assignments: Assignments): Addition {
+  const metadataBytes = metadataCost(topics, assignments.length);
+  return { metadataBytes, nodes: assignments.flat(), replicaBytes: replicaCost(topic) };
+}
+
+/** Placing a huge number of partitions would itself take too much memory, so their metadata is checked first. */
+function metadataOnly(partitions: number): Addition {
+  return { metadataBytes: metadataCost(0, partitions), nodes: [], replicaBytes: 0 };
+}
+
+/** The coordinators' topics are few, and always created. Delays and dead letters of what exists may use the reserve. */
+function refuseMemory(
+  image: MetadataImage,
+  { name, internal, configs }: NewTopic,
+  partitions: number,
+  room: ReplicaRoom,
+  addition: Addition,
+): Refusal | null {
+  if (internal && !configs.some(({ key }) => key === QUEUE_MODE)) return null;
+  const full = room.refuse(addition, 'growth');
+  if (full === null) return null;
+  // Each new producer group of RocketMQ has a topic for its half messages, so clients can leak these.
+  const isNeeded = internal
+    ? !name.startsWith(HALF_TOPIC_PREFIX)
+    : partitions === 1 && deadLetterSources(image).has(name);
+  return isNeeded ? room.refuse(addition, 'reserve') : full;
 }
 
 /** Tells "one replica was requested" from "one was possible". Empty where the topic's default says the same. */
@@ -322,7 +360,9 @@ function assign(
     return refusal('invalid-partitions', `topic ${topic.name} must have at least 1 partition, not ${partitions}`);
   if (replicationFactor < 1)
     return refusal('invalid-replication-factor', `Replication factor must be larger than 0, not ${replicationFactor}`);
-  const tooMany = refuseCount(partitions, progress, context);
+  const tooMany =
+    refuseCount(partitions, progress, context) ??
+    refuseMemory(image, topic, partitions, progress.room, metadataOnly(partitions));
   const placed = tooMany ?? place(image, progress.load, [], partitions, replicationFactor, context);
   if (!('reason' in placed)) return withPinnedReplicas(image, topic, placed);
   const isEarly =
@@ -484,7 +524,12 @@ export function decideCreatePartitions(
   context: DecisionContext,
 ): Decision<readonly ItemResult[]> {
   const records: MetadataRecord[] = [];
-  const progress = { load: context.totals.at(image).load(), partitionsLeft: context.defaults.partitionsPerCommandMax };
+  const totals = context.totals.at(image);
+  const progress = {
+    load: totals.load(),
+    room: totals.room(image),
+    partitionsLeft: context.defaults.partitionsPerCommandMax,
+  };
   const twice = repeated(command.topics.map(({ name }) => name));
   const answer = command.topics.map((item): ItemResult => {
     const topic = image.topicsByName.get(item.name);
@@ -495,6 +540,10 @@ export function decideCreatePartitions(
       return { kind: 'refused', refusal: refusal('invalid-request', readOnlyReason(topic.name, topic.importing)) };
     const added = addPartitions(image, topic, item, progress, context);
     if ('reason' in added) return { kind: 'refused', refusal: added };
+    const addition = additionOf(topic, 0, added);
+    const full = progress.room.refuse(addition, 'growth');
+    if (full !== null) return { kind: 'refused', refusal: full };
+    progress.room.take(addition);
     progress.partitionsLeft -= added.length;
     addLoad(progress.load, added);
     const replication = topic.partitions[0]?.replication ?? 'isr';
@@ -517,7 +566,7 @@ function addPartitions(
   image: MetadataImage,
   topic: Topic,
   item: CreatePartitions['topics'][number],
-  progress: Pick<Progress, 'load' | 'partitionsLeft'>,
+  progress: Pick<Progress, 'load' | 'room' | 'partitionsLeft'>,
   context: DecisionContext,
 ): Assignments | Refusal {
   if (isStreamTopic(image.routing, topic.name))
@@ -531,7 +580,7 @@ function addPartitions(
         ? `Topic already has ${present} partition(s).`
         : `Topic '${topic.name}' currently has ${present} partition(s); ${item.count} would not be an increase.`,
     );
-  const tooMany = refuseCount(added, progress, context);
+  const tooMany = refuseCount(added, progress, context) ?? progress.room.refuse(metadataOnly(added), 'growth');
   if (tooMany !== null) return tooMany;
   const replicationFactor = topicReplicationFactor(topic);
   if (item.assignments === null)

@@ -1,12 +1,15 @@
 /** What creating a topic needs to know about all other topics. Updated from the topics that changed, so a creation does not scan them. */
+import { ReplicaCharges } from '../../memory/index.ts';
 import { collisionKey, queueMode, queueNumber, TopicChanges } from '../../metadata/index.ts';
 import type { MetadataImage, Topic } from '../../metadata/index.ts';
+import { ReplicaRoom } from '../placement/replica-room.ts';
 import { addLoad } from '../placement/topic-placement.ts';
 import type { Load } from '../placement/topic-placement.ts';
 
 export class TopicTotals {
   readonly #changes = new TopicChanges();
   readonly #load: Load = new Map();
+  readonly #charges = new ReplicaCharges();
   /** Topic names by collision key, without queues. */
   readonly names = new Map<string, string>();
   /** How many queues have each number. */
@@ -26,6 +29,11 @@ export class TopicTotals {
     return new Map([...this.#load].map(([node, counts]) => [node, { ...counts }]));
   }
 
+  /** For one command. */
+  room(image: MetadataImage): ReplicaRoom {
+    return new ReplicaRoom(image, this.at(image).#charges.copy());
+  }
+
   hasQueueNumber(number: number): boolean {
     return (this.#queueNumbers.get(number) ?? 0) > 0;
   }
@@ -33,6 +41,7 @@ export class TopicTotals {
   #count(topic: Topic, sign: 1 | -1): void {
     const assignments = topic.partitions.map(({ replicas }) => replicas);
     addLoad(this.#load, assignments, sign);
+    this.#charges.count(topic, sign);
     if (queueMode(topic) === 'queue') {
       const number = queueNumber(topic.id);
       this.#queueNumbers.set(number, (this.#queueNumbers.get(number) ?? 0) + sign);

@@ -100,7 +100,7 @@ function groupInstances(node: ObservedNode): (group: string) => string | null {
 
 function* summary(node: ObservedNode, view: AdminView, topicRates: TopicRates): Steps<Static<typeof NodeSummary>> {
   const rates = [...(yield* topicRates.current()).values()].reduce(addRates, NO_RATE);
-  const { role, term, failure, refusedSends = null, waitingForSpace = null } = view.quorum();
+  const { role, term, failure, refusedSends = null, waitingForSpace = null, memoryWarnings = [] } = view.quorum();
   const lags = new Map<number, number>();
   let bytes = 0;
   yield* eachRow(node.hosting.all(), (partition) => {
@@ -125,6 +125,7 @@ function* summary(node: ObservedNode, view: AdminView, topicRates: TopicRates): 
     failure,
     refusedSends,
     waitingForSpace,
+    memoryWarnings: [...memoryWarnings],
     bytes,
     freeBytes,
     connections: node.server.connections,

@@ -31,8 +31,8 @@ type PartitionResponse = TopicResponse['partitions'][number];
 export interface MetadataOptions {
   /** Kafka: auto.create.topics.enable. */
   readonly autoCreateTopics: () => boolean;
-  /** Begins to create topics; their names are valid. Errors show when the client asks again. */
-  readonly createTopics: (names: readonly string[]) => void;
+  /** Begins to create topics; their names are valid. Returns those for which an earlier attempt found no memory. */
+  readonly createTopics: (names: readonly string[]) => ReadonlySet<string>;
   readonly controller: () => NodeId | null;
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
 }
@@ -138,8 +138,13 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       if (!RESERVED_TOPICS.has(name)) wanted.add(name);
       return missing(name, ZERO_UUID, errorCode('UNKNOWN_TOPIC_OR_PARTITION'), version);
     });
-    if (creates && wanted.size > 0) options.createTopics([...wanted].slice(0, CREATED_AT_ONCE));
-    return responses;
+    if (!creates || wanted.size === 0) return responses;
+    const refused = options.createTopics([...wanted].slice(0, CREATED_AT_ONCE));
+    return responses.map((each) =>
+      'errorCode' in each && wanted.has(each.name ?? '') && refused.has(each.name ?? '')
+        ? { ...each, errorCode: errorCode('POLICY_VIOLATION') }
+        : each,
+    );
   }
   function* responseTo(request: MetadataRequest, context: RequestContext): Steps<HandlerResult<MetadataResponse>> {
     const image = broker.image();

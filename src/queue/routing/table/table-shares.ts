@@ -2,9 +2,10 @@
  * Keeps one user from filling the routing table. The table does not record who added an entry, so each node counts the entries that
  * were added through it since it started.
  */
+import { routingBytesMax } from '../../../cluster/memory/index.ts';
 import { PersistentMap } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
-import { bindingKey, findExchange, ROUTING_LIMITS, sizeOf } from '../../../cluster/metadata/routing/index.ts';
+import { bindingKey, findExchange, sizeOf } from '../../../cluster/metadata/routing/index.ts';
 import type {
   Binding,
   DeclaredQueue,
@@ -46,7 +47,7 @@ export class TableShares {
     if (access.user === null || access.allows('alter', 'cluster')) return true;
     const { routing, brokers } = this.#image();
     // Every other node may have as much under way.
-    const free = ROUTING_LIMITS.tableBytes - routing.bytes - this.#pending * brokers.size;
+    const free = routingBytesMax({ brokers }) - routing.bytes - this.#pending * brokers.size;
     return !this.#users.exceeds(access.user, sizeOf(entry), free);
   }
 

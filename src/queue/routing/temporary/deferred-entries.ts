@@ -5,6 +5,7 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
+import { routingBytesMax } from '../../../cluster/memory/index.ts';
 import { homeInstance } from '../../../cluster/controller/index.ts';
 import { isServing } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
@@ -162,7 +163,8 @@ export class DeferredEntries {
 
   /** Far from the limits of the table and of a user's share, a late entry gets nobody refused. */
   #isCrowded(): boolean {
-    if (this.#context.image().routing.bytes >= routing.ROUTING_LIMITS.tableBytes / 4) return true;
+    const image = this.#context.image();
+    if (image.routing.bytes >= routingBytesMax(image) / 4) return true;
     return this.#additions.size + this.#removals.size + this.#writing.size >= PENDING_MAX;
   }
 

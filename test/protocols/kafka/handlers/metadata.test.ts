@@ -41,7 +41,10 @@ function metadata(autoCreateTopics = true): {
   const made: string[] = [];
   const handler = metadataHandler(rig.broker, {
     autoCreateTopics: () => autoCreateTopics,
-    createTopics: (names) => void made.push(...names),
+    createTopics(names) {
+      made.push(...names);
+      return new Set();
+    },
     controller: () => nodeId(2),
   });
   return { rig, created: made, ask: (version, body) => rig.ask<MetadataAnswer>(handler, version, body) };

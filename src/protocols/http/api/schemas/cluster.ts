@@ -31,6 +31,9 @@ export const NodeSummary = Type.Object({
   failure: nullable(Type.String(), 'Why the node cannot write.'),
   refusedSends: nullable(Type.String(), 'Set while its queues refuse sends for lack of disk space.'),
   waitingForSpace: nullable(Type.String(), 'The work that it puts off for lack of disk space.'),
+  memoryWarnings: Type.Optional(
+    Type.Array(Type.String(), { description: 'One for each kind of state that is at 80% of its memory limit.' }),
+  ),
   bytes: Count,
   freeBytes: nullable(Type.Number()),
   connections: Count,

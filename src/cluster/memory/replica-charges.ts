@@ -1,0 +1,67 @@
+/** What topics and queues cost each node, and how far they may grow. See docs/internals/state-memory.md. */
+import type { NodeId } from '../../../raft/index.ts';
+import { countMachines, DEFAULT_REDUNDANCY, queueMode } from '../metadata/index.ts';
+import type { MetadataImage, Partition, Topic } from '../metadata/index.ts';
+import { nodeLimit, STATE_KINDS } from './kinds.ts';
+
+/** Of the share of `replicas`. */
+const RESERVE = 0.1;
+
+/**
+ * `growth`: whatever clients ask for, and balancing. `reserve`: what existing topics and queues need to keep working.
+ * `repair`: copies that replace those of a lost or drained node.
+ */
+export type Purpose = 'growth' | 'reserve' | 'repair';
+
+export function replicaLimit(image: MetadataImage, node: NodeId, purpose: Purpose): number {
+  if (purpose === 'repair') return image.brokers.get(node)?.settings?.stateBytes ?? Infinity;
+  const limit = nodeLimit(image, node, 'replicas');
+  if (purpose === 'reserve' || limit === Infinity) return limit;
+  const machines = countMachines(image);
+  // With a spare machine, the others take over the replicas of one that is lost.
+  const afterLoss = machines > DEFAULT_REDUNDANCY ? (machines - 1) / machines : 1;
+  return Math.floor(limit * (1 - RESERVE) * afterLoss);
+}
+
+/** A follower is charged as much as a leader, so a failover needs no memory. */
+export function replicaCost(topic: Pick<Topic, 'configs'>): number {
+  const { costs } = STATE_KINDS.replicas;
+  return queueMode(topic) === null ? costs.topicReplica : costs.queueReplica;
+}
+
+/** The nodes that have a replica, or will get one from a running move. */
+export function chargedNodes({ replicas, reassignment }: Partition): readonly NodeId[] {
+  return reassignment === undefined ? replicas : [...new Set([...replicas, ...reassignment.target])];
+}
+
+export function metadataCost(topics: number, partitions: number): number {
+  const { costs } = STATE_KINDS.replicas;
+  return topics * costs.topic + partitions * costs.partition;
+}
+
+export class ReplicaCharges {
+  /** Every node holds the metadata of all topics. */
+  metadata = 0;
+  readonly #replicas = new Map<NodeId, number>();
+
+  on(node: NodeId): number {
+    return this.metadata + (this.#replicas.get(node) ?? 0);
+  }
+
+  addReplicas(nodes: readonly NodeId[], bytes: number): void {
+    for (const node of nodes) this.#replicas.set(node, (this.#replicas.get(node) ?? 0) + bytes);
+  }
+
+  count(topic: Topic, sign: 1 | -1): void {
+    const bytes = sign * replicaCost(topic);
+    this.metadata += sign * metadataCost(1, topic.partitions.length);
+    for (const partition of topic.partitions) this.addReplicas(chargedNodes(partition), bytes);
+  }
+
+  copy(): ReplicaCharges {
+    const copy = new ReplicaCharges();
+    copy.metadata = this.metadata;
+    for (const [node, bytes] of this.#replicas) copy.#replicas.set(node, bytes);
+    return copy;
+  }
+}

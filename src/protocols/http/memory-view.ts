@@ -1,0 +1,45 @@
+/** The node's heap and state memory, for the metrics, the status and `doctor`. */
+import { mebibytes, memoryRemedy, STATE_KINDS } from '../../cluster/memory/index.ts';
+import { gauge } from '../../platform/metrics/index.ts';
+import type { MetricSample } from '../../platform/metrics/index.ts';
+import type { ObservedNode } from './observed-node.ts';
+
+export interface MemoryWarning {
+  readonly message: string;
+  readonly fix: string;
+}
+
+export function memoryWarnings({ memory, options }: ObservedNode): readonly MemoryWarning[] {
+  return memory.usage().flatMap(({ kind, bytes, limitBytes, grown }) => {
+    if (grown === null || limitBytes === null) return [];
+    const share = `${Math.floor((100 * bytes) / limitBytes)}% of its ${mebibytes(limitBytes)}`;
+    const message = `node ${options.config.node} uses ${share} for ${STATE_KINDS[kind].label}: ${grown}`;
+    return { message, fix: memoryRemedy(kind) };
+  });
+}
+
+export function memoryWarningLines(node: ObservedNode): string[] {
+  return memoryWarnings(node).map(({ message, fix }) => `${message}; ${fix}`);
+}
+
+export function memoryMetrics({ memory, options }: ObservedNode): readonly MetricSample[] {
+  const { host } = options.ports;
+  const usage = memory.usage();
+  return [
+    gauge('heap_used_bytes', 'Heap in use, with uncollected garbage.', host.heapUsedBytes?.() ?? Number.NaN),
+    gauge('heap_limit_bytes', "Size of V8's old space.", host.oldSpaceBytes?.() ?? Number.NaN),
+    ...usage.map(({ kind, bytes }) =>
+      gauge('state_memory_bytes', 'Memory charged for this kind of state.', bytes, { kind }),
+    ),
+    ...usage.map(({ kind, limitBytes }) =>
+      gauge(
+        'state_memory_limit_bytes',
+        'Memory above which this kind of state cannot grow.',
+        limitBytes ?? Number.NaN,
+        {
+          kind,
+        },
+      ),
+    ),
+  ];
+}
