@@ -34,6 +34,7 @@ export function makeHosting(parts: Needs<'rpc' | 'replicas' | 'serving' | 'clien
     incarnation,
     store,
     budget: Scheduler.of(ports.clock).replication,
+    oldSpaceBytes: ports.host.oldSpaceBytes?.(),
     deferral: { clock: ports.clock, sliceReplicas: config.thresholds?.assignmentSlice },
     sink: ports.log,
     hooks: {

@@ -61,3 +61,4 @@ export type { TransactionSpan } from './recovery/transaction-spans.ts';
 export { whyOutOfSync } from './quorum/quorum-in-sync.ts';
 export { QueueHoles } from './recovery/queue-holes.ts';
 export { forceVoters, resetTerm } from './recovery/reset-quorum.ts';
+export { WITHHELD_REMEDY } from './hosting/withheld-topics.ts';

@@ -189,9 +189,15 @@ describe('documents', () => {
   });
 
   it('docs/operate/monitoring.md lists every metric', () => {
-    const source = ['node-metrics', 'node-sizes', 'integrity-view', 'autopilot-view', 'link-view', 'load-metrics'].map(
-      (name) => read(`src/protocols/http/${name}.ts`),
-    );
+    const source = [
+      'node-metrics',
+      'node-sizes',
+      'integrity-view',
+      'autopilot-view',
+      'link-view',
+      'load-metrics',
+      'memory-view',
+    ].map((name) => read(`src/protocols/http/${name}.ts`));
     const all = source.join('').match(/(?<=\b(?:gauge|counter|counterIfKnown|histogram)\(\s*')\w+/g) ?? [];
     const rows = rowsUnder(read('docs/operate/monitoring.md'), '| subject | metrics |');
     expect(all).toContain('up');

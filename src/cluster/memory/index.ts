@@ -11,5 +11,12 @@ export {
   securityBytes,
   securityEntries,
 } from './metadata-usage.ts';
-export { chargedNodes, metadataCost, ReplicaCharges, replicaCost, replicaLimit } from './replica-charges.ts';
+export {
+  chargedNodes,
+  idleReplicaCost,
+  metadataCost,
+  ReplicaCharges,
+  replicaCost,
+  replicaLimit,
+} from './replica-charges.ts';
 export type { Purpose } from './replica-charges.ts';

@@ -23,7 +23,15 @@ export const STATE_KINDS = {
     label: 'topics and queues',
     share: 0.55,
     // Every node pays for `topic` and `partition`. A node with a replica also pays for that.
-    costs: { topic: 3 * KIB, partition: KIB, topicReplica: 22 * KIB, queueReplica: 60 * KIB },
+    costs: {
+      topic: 3 * KIB,
+      partition: KIB,
+      topicReplica: 22 * KIB,
+      queueReplica: 60 * KIB,
+      // The least that they take, without any record.
+      idleTopicReplica: 15 * KIB,
+      idleQueueReplica: 50 * KIB,
+    },
     remedy: 'use fewer partitions, delete unused topics or queues, add nodes',
   },
   groups: {
@@ -60,7 +68,7 @@ export const STATE_KINDS = {
     label: 'exchanges, bindings and policies',
     share: 0.05,
     // For each byte of `RoutingTable.bytes`.
-    costs: { tableByte: 7 },
+    costs: { tableByte: 12 },
     remedy: 'delete unused bindings, queues or exchanges',
   },
   schemas: {

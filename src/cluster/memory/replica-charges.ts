@@ -29,6 +29,11 @@ export function replicaCost(topic: Pick<Topic, 'configs'>): number {
   return queueMode(topic) === null ? costs.topicReplica : costs.queueReplica;
 }
 
+export function idleReplicaCost(topic: Pick<Topic, 'configs'>): number {
+  const { costs } = STATE_KINDS.replicas;
+  return queueMode(topic) === null ? costs.idleTopicReplica : costs.idleQueueReplica;
+}
+
 /** The nodes that have a replica, or will get one from a running move. */
 export function chargedNodes({ replicas, reassignment }: Partition): readonly NodeId[] {
   return reassignment === undefined ? replicas : [...new Set([...replicas, ...reassignment.target])];
@@ -52,8 +57,8 @@ export class ReplicaCharges {
     for (const node of nodes) this.#replicas.set(node, (this.#replicas.get(node) ?? 0) + bytes);
   }
 
-  count(topic: Topic, sign: 1 | -1): void {
-    const bytes = sign * replicaCost(topic);
+  count(topic: Topic, sign: 1 | -1, costOf = replicaCost): void {
+    const bytes = sign * costOf(topic);
     this.metadata += sign * metadataCost(1, topic.partitions.length);
     for (const partition of topic.partitions) this.addReplicas(chargedNodes(partition), bytes);
   }

@@ -56,6 +56,7 @@ import { isRunning, nextState, OPENING } from './replica-stage.ts';
 import type { Activity, Outage, ReplicaEvent, ReplicaStage, ReplicaState } from './replica-stage.ts';
 import { Traffic } from '../traffic.ts';
 import { UncheckedLogs } from './unchecked-logs.ts';
+import { WithheldTopics } from './withheld-topics.ts';
 
 export interface ReplicaSpec {
   readonly id: Partition['id'];
@@ -72,6 +73,8 @@ export interface HostingOptions {
   readonly store: Store;
   readonly budget: Pick<WorkBudget, 'exhausted' | 'later'>;
   readonly deferral: DeferralOptions;
+  /** Unknown: every replica is opened. */
+  readonly oldSpaceBytes?: number | undefined;
   readonly sink: LogSink;
   readonly hooks: PartitionHooks;
   readonly settingsOf: (topic: Topic, image: MetadataImage, index: number) => PartitionSettings;
@@ -143,6 +146,7 @@ const ALL_TERMS = term(2 ** 31 - 1);
 
 export class Hosting {
   readonly traffic = new Traffic();
+  readonly withheld: WithheldTopics;
   readonly #options: HostingOptions;
   readonly #entries = new Map<GroupId, Entry>();
   /** Indexes of `#entries`. */
@@ -164,6 +168,9 @@ export class Hosting {
 
   constructor(options: HostingOptions) {
     this.#options = options;
+    this.withheld = new WithheldTopics(options.self, options.oldSpaceBytes, options.sink, ({ topicId, index }) =>
+      this.#entries.has(partitionGroup(topicId, index)),
+    );
     this.#deferred = new DeferredAssignments(options.deferral, (group) => this.#wake(group), this.#unchecked);
   }
 
@@ -237,6 +244,11 @@ export class Hosting {
       if (group === null || group === entry.group) entry.partition?.refuseWaiting(reason);
   }
 
+  /** Whether the log of a replica that is not hosted may have lost records. */
+  isLossy({ topicId, index }: PartitionRecord): boolean {
+    return this.#options.store.logOf(partitionGroup(topicId, index))?.lossy === true;
+  }
+
   /** Partitions whose log is still being opened. */
   get opening(): number {
     return this.#opening;
@@ -300,8 +312,10 @@ export class Hosting {
     const changes = topicChanges(previous, image);
     for (const { before } of changes)
       if (before !== undefined && !image.topicsByName.has(before.name)) this.traffic.drop(before.name);
+    const released = new Set(this.withheld.apply(image, changes));
     const everything =
       previous === null ||
+      released.size > 0 ||
       previous.brokers !== image.brokers ||
       previous.clusterConfigs !== image.clusterConfigs ||
       previous.brokerConfigs !== image.brokerConfigs;
@@ -318,7 +332,7 @@ export class Hosting {
     if (previous?.brokers !== image.brokers) this.#deferred.giveHeadStart();
     if (idle.length > this.#deferred.atOnceMax) for (const entry of idle) this.#refresh(entry, 'deferred');
     else for (const entry of idle) this.#assign(entry, image);
-    for (const change of changes) this.#removeUnassigned(change);
+    for (const change of changes) this.#removeUnassigned(change, released);
     if (previous === null) this.#deleteOrphans(image);
   }
 
@@ -348,6 +362,7 @@ export class Hosting {
     const entry = this.#entries.get(group);
     const mine = record.replicas.includes(this.#options.self);
     if (!mine) return;
+    if (entry === undefined && this.withheld.has(topic.id)) return;
     if (entry === undefined) return this.#open(group, topic, record, created);
     if (entry.record.replication !== record.replication) return this.#restartAsVoter(entry, topic, record);
     if (resetTerm(entry.record) !== resetTerm(record)) return this.#restartAfterReset(entry, topic, record);
@@ -650,12 +665,15 @@ export class Hosting {
     }
   }
 
-  #removeUnassigned({ before, after }: TopicChange): void {
+  #removeUnassigned({ before, after }: TopicChange, released: ReadonlySet<string>): void {
     const removed: number[] = [];
     for (const old of before?.partitions ?? []) {
       const record = after?.partitions[old.index];
       if (record === old || record?.replicas.includes(this.#options.self) === true) continue;
-      const entry = this.#entries.get(partitionGroup(old.topicId, old.index));
+      const group = partitionGroup(old.topicId, old.index);
+      const entry = this.#entries.get(group);
+      const wasWithheld = entry === undefined && (released.has(old.topicId) || this.withheld.has(old.topicId));
+      if (wasWithheld && this.#options.store.logOf(group) !== null) this.#delete(group);
       if (entry === undefined) continue;
       removed.push(old.index);
       this.#drop(entry);

@@ -7,7 +7,8 @@ import type { GroupId } from '../../../raft/index.ts';
 import { describeFailure } from '../../../storage/index.ts';
 import type { Clock, LogFailure, Timer } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportFailedReplicas } from '../../cluster/controller/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { isOfflineReplica } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
 import type { Hosting, RecoveringReplica } from '../hosting/hosting.ts';
@@ -21,13 +22,18 @@ import type { Situation } from './recovery-step.ts';
 const REPORT_AGAIN = millis(200);
 /** A full disk is told at most this often. */
 const FULL_AGAIN = 10_000;
+/** Withheld replicas in one report. Their node has little memory to spare. */
+const WITHHELD_REPORTS_MAX = 1000;
 
 export interface FailedReplicasPorts {
   readonly self: BrokerLife;
   readonly client: Pick<ControllerClient, 'ask'>;
   readonly clock: Clock;
   readonly sink: LogSink;
-  readonly hosting: Pick<Hosting, 'recovering' | 'outages' | 'takeOffline' | 'reopen' | 'rebuild'>;
+  readonly hosting: Pick<
+    Hosting,
+    'recovering' | 'outages' | 'takeOffline' | 'reopen' | 'rebuild' | 'withheld' | 'isLossy'
+  >;
   readonly image: () => MetadataImage;
   /** The metadata log has failed: the process must end. */
   readonly fatal: (reason: string) => void;
@@ -55,11 +61,13 @@ export class FailedReplicas {
   }
   /** Replicas that are offline now. */
   get offline(): number {
-    return this.#ports.hosting.recovering().filter(({ state }) => state.outage !== null).length;
+    const withheld = [...this.#ports.hosting.withheld.replicas().values()].flat();
+    return this.#ports.hosting.recovering().filter(({ state }) => state.outage !== null).length + withheld.length;
   }
 
   /** Whether the applied metadata still counts on one of them. */
   get hasUnreported(): boolean {
+    if (this.#unreportedWithheld().length > 0) return true;
     const replicas = this.#ports.hosting.recovering();
     return replicas.some((replica) => replica.state.outage !== null && needsReport(this.#situation(replica)));
   }
@@ -115,7 +123,19 @@ export class FailedReplicas {
       if (needsReport(situation)) reports.push(reportOf(replica));
       if (outage !== null && !isReopening) this.#recover(replica.partition, situation, outage);
     }
+    for (const record of this.#unreportedWithheld().slice(0, WITHHELD_REPORTS_MAX)) {
+      const { topicId, index, version } = record;
+      reports.push({ topicId, partition: index, version, log: offlineReport(this.#ports.hosting.isLossy(record)) });
+    }
     if (reports.length > 0) this.#report(reports);
+  }
+
+  /** A withheld replica has lost nothing, so it is reported like a blocked one. */
+  #unreportedWithheld(): readonly PartitionRecord[] {
+    const { hosting, self } = this.#ports;
+    return [...hosting.withheld.replicas().values()]
+      .flat()
+      .filter((record) => record.leader === self.node || !isOfflineReplica(record, self.node));
   }
 
   #recover(partition: Partition, situation: Situation, outage: Outage): void {

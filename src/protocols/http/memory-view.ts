@@ -1,8 +1,11 @@
 /** The node's heap and state memory, for the metrics, the status and `doctor`. */
 import { mebibytes, memoryRemedy, STATE_KINDS } from '../../cluster/memory/index.ts';
+import { WITHHELD_REMEDY } from '../../partition/index.ts';
 import { gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { ObservedNode } from './observed-node.ts';
+
+const NAMES_SHOWN = 5;
 
 export interface MemoryWarning {
   readonly message: string;
@@ -18,8 +21,18 @@ export function memoryWarnings({ memory, options }: ObservedNode): readonly Memo
   });
 }
 
+/** Empty unless the node has more replicas than its heap can hold. */
+export function withheldReplicas({ hosting, options }: ObservedNode): readonly MemoryWarning[] {
+  const topics = hosting.withheld.replicas();
+  if (topics.size === 0) return [];
+  const names = [...topics.keys()].slice(0, NAMES_SHOWN).join(', ');
+  const more = topics.size > NAMES_SHOWN ? ` and ${topics.size - NAMES_SHOWN} more` : '';
+  const message = `the heap of node ${options.config.node} is too small for its replicas of ${names}${more}, which stay offline`;
+  return [{ message, fix: WITHHELD_REMEDY }];
+}
+
 export function memoryWarningLines(node: ObservedNode): string[] {
-  return memoryWarnings(node).map(({ message, fix }) => `${message}; ${fix}`);
+  return [...withheldReplicas(node), ...memoryWarnings(node)].map(({ message, fix }) => `${message}; ${fix}`);
 }
 
 export function memoryMetrics({ memory, options }: ObservedNode): readonly MetricSample[] {

@@ -85,7 +85,11 @@ export function* nodeMetrics(
     counter('journal_rounds_total', 'Journal rounds, each one write and one sync.', storage.journalRounds),
     gauge('journal_bytes', 'Journal bytes written since the last checkpoint.', storage.journalBytes),
     counter('failed_replicas_total', 'Replicas whose logs failed, since the node started.', node.failed.total),
-    gauge('offline_replicas', 'Replicas that are offline because their logs failed.', node.failed.offline),
+    gauge(
+      'offline_replicas',
+      'Replicas that are offline because their logs failed, or for lack of memory.',
+      node.failed.offline,
+    ),
     counter('salvaged_replicas_total', 'Logs truncated because an operator accepted data loss.', node.losses.salvaged),
     gauge('quarantine_entries', 'Entries in the quarantine directory.', storage.quarantine.length),
     gauge(

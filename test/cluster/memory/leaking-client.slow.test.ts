@@ -7,6 +7,8 @@ import { Rig } from '../../rigs/forwarding-rig.ts';
 import { serveApi } from '../../rigs/http-api-rig.ts';
 
 const MIB = 2 ** 20;
+/** Leaves 350 KiB for replicas. */
+const SMALL_HEAP = (20 * MIB + 350 * 1024) / 0.9;
 const NO_MEMORY = /no memory for more topics and queues/;
 
 async function open(oldSpaceBytes) {
@@ -76,3 +78,46 @@ it('refuses only the growth of a leak, through failovers, and warns of it', asyn
   await cluster.run(500);
   expect(await autoCreate()).toBe(true);
 });
+
+it.each(['isr', 'quorum'])(
+  'starts with more %s replicas than its heap holds, and opens them after a deletion',
+  async (replication) => {
+    const { stage, cluster, rig } = await open(undefined);
+    await rig.topic('large', { partitions: 12, configs: { replication } });
+    await rig.topic('single', { partitions: 30, replicationFactor: 1 });
+    await rig.topic('medium', { partitions: 8 });
+    const alone = cluster
+      .image()
+      .topicsByName.get('single')
+      .partitions.find(({ leader }) => leader === 1).index;
+    await rig.ok(
+      rig.queues.publish('single', { value: Buffer.from('kept'), key: null, headers: [], partition: alone }),
+    );
+    await cluster.wait(cluster.stop(1));
+    cluster.machine(1).oldSpaceBytes = SMALL_HEAP;
+    await cluster.wait(cluster.start(1));
+    await cluster.untilReady();
+    await cluster.run(15_000);
+    const withheld = () => [...rig.node(1).hosting.withheld.replicas().keys()];
+    expect(withheld()).toEqual(['large', 'single']);
+    expect(
+      cluster
+        .image()
+        .topicsByName.get('large')
+        .partitions.filter(({ leader }) => leader !== 2 && leader !== 3),
+    ).toEqual([]);
+    expect([cluster.leader('single', alone), cluster.record('medium', 0).isr.length]).toEqual([null, 3]);
+    const { nodes } = await serveApi(cluster).ok('GET /cluster');
+    expect(nodes[0].live.memoryWarnings[0]).toMatch(
+      /^the heap of node 1 is too small for its replicas of large, single/,
+    );
+
+    const group = `${cluster.record('large', 0).topicId}:0`;
+    for (const name of ['large', 'medium']) await stage.wait(stage.admin.deleteTopic(name));
+    await cluster.until(() => cluster.leader('single', alone) === 1, 30_000, 'the only replica leads again');
+    await cluster.run(1000);
+    expect([withheld(), rig.node(1).options.store.logOf(group)]).toEqual([[], null]);
+    expect(await rig.values('single')).toEqual(['kept']);
+    await cluster.until(() => cluster.isWhole(), 30_000, 'all replicas are in sync');
+  },
+);

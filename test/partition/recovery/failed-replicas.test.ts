@@ -55,6 +55,7 @@ class Rig {
       },
       hosting: {
         recovering: () => [{ partition, state: this.state, record: this.#image.topicsById.get('id')?.partitions[0] }],
+        withheld: { replicas: () => new Map() },
         takeOffline: () => this.state.outage === null && this.fail('log-failed'),
         reopen: () => {
           this.reopenedAt.push(this.clock.now());

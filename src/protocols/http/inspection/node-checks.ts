@@ -13,7 +13,7 @@ import { isLoopback, openListeners, plaintextLogins, settingWarnings } from '../
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import { shortfallsOf } from '../autopilot-view.ts';
-import { memoryWarnings } from '../memory-view.ts';
+import { memoryWarnings, withheldReplicas } from '../memory-view.ts';
 import { refusedPeers } from '../refused-peers.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
@@ -422,7 +422,10 @@ export function checkNode(
     cpu: cpuUse(node.load.lastMinute()),
     'disk-space': [diskSpace(node, disk), ...queueSpace(node), ...repairSpace(unrepairable)],
     memory: orPassed(
-      memoryWarnings(node).map(({ message, fix }) => warning(message, fix)),
+      [
+        ...withheldReplicas(node).map(({ message, fix }) => graded(false, true, message, fix)),
+        ...memoryWarnings(node).map(({ message, fix }) => warning(message, fix)),
+      ],
       'all state is below 80% of its limits',
     ),
     'file-limit': [fileLimit(node, descriptorLimit)],
