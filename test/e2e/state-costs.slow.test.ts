@@ -10,10 +10,11 @@ import { connect } from '../../src/client/connect.ts';
 const PROBE = `import { Session } from 'node:inspector';
 import { getHeapSpaceStatistics } from 'node:v8';
 const data = () => getHeapSpaceStatistics().filter((each) => /^(old|new|large)_/.test(each.space_name));
+const used = () => data().reduce((sum, each) => sum + each.space_used_size, 0);
 process.on('SIGURG', () => {
   const session = new Session();
   session.connect();
-  session.post('HeapProfiler.collectGarbage', () => console.error('collected', data().reduce((sum, each) => sum + each.space_used_size, 0)));
+  session.post('HeapProfiler.collectGarbage', () => console.error('collected', used()));
 });`;
 
 const times = (count, work) => Promise.all(Array.from({ length: count }, (_, index) => work(index)));

@@ -1,4 +1,4 @@
-/** Clients leak topics and queues on nodes with small heaps, while nodes fail. `test/cluster/memory/mutants.json` has its planted bugs. */
+/** Clients leak topics and queues on nodes with small heaps, while nodes fail. `mutants.json` has the planted bugs. */
 import { expect, it } from 'vitest';
 import { Stage } from '../../../chaos/workload/index.ts';
 import { replicaCost } from '../../../src/cluster/memory/index.ts';

@@ -93,6 +93,12 @@ function missing(name: string | null, topicId: string, code: number, version: nu
 /** A topic to describe, or the error for one. */
 type Found = Topic | TopicResponse;
 
+function withRefusals(found: readonly Found[], lacksMemory: (name: string) => boolean): Found[] {
+  return found.map((each) =>
+    'errorCode' in each && lacksMemory(each.name ?? '') ? { ...each, errorCode: errorCode('POLICY_VIOLATION') } : each,
+  );
+}
+
 function* describe(found: readonly Found[], live: readonly number[], version: number): Steps<TopicResponse[]> {
   const responses: TopicResponse[] = [];
   for (const each of found) {
@@ -140,11 +146,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     });
     if (!creates || wanted.size === 0) return responses;
     const refused = options.createTopics([...wanted].slice(0, CREATED_AT_ONCE));
-    return responses.map((each) =>
-      'errorCode' in each && wanted.has(each.name ?? '') && refused.has(each.name ?? '')
-        ? { ...each, errorCode: errorCode('POLICY_VIOLATION') }
-        : each,
-    );
+    return withRefusals(responses, (name) => wanted.has(name) && refused.has(name));
   }
   function* responseTo(request: MetadataRequest, context: RequestContext): Steps<HandlerResult<MetadataResponse>> {
     const image = broker.image();
