@@ -1,5 +1,5 @@
 /** Limits on the state that clients can make a node remember. See docs/internals/state-memory.md. */
-export { describeNames } from './common-prefix.ts';
+export { describeNames } from './describe-names.ts';
 export { clusterLimit, kindLimit, mebibytes, memoryRemedy, nodeLimit, noMemoryFor, STATE_KINDS } from './kinds.ts';
 export type { StateKind } from './kinds.ts';
 export { StateMemory, WARNING_SHARE } from './state-memory.ts';

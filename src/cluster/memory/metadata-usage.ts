@@ -4,7 +4,7 @@ import { TopicChanges } from '../metadata/index.ts';
 import type { MetadataImage, SecurityImage, Topic } from '../metadata/index.ts';
 import { ROUTING_LIMITS } from '../metadata/routing/index.ts';
 import { REGISTRY_BYTES_MAX } from '../metadata/schemas/index.ts';
-import { describeNames } from './common-prefix.ts';
+import { describeNames } from './describe-names.ts';
 import { clusterLimit, STATE_KINDS } from './kinds.ts';
 import { ReplicaCharges, replicaLimit } from './replica-charges.ts';
 import type { StateMemory } from './state-memory.ts';
