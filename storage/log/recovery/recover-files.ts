@@ -28,8 +28,9 @@ import { finishCleaning } from '../compaction/cleaned-files.ts';
 import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { applyOperation } from '../log-state.ts';
 import type { LogFacts } from '../log-state.ts';
+import { referencedFiles, scannedFiles } from './candidate-files.ts';
 import { createIfMissing, extendOverHoles, surveyEnd } from './recover-holes.ts';
-import { recoverReferenced, referencedFiles } from './recover-referenced.ts';
+import { recoverReferenced } from './recover-referenced.ts';
 import type { RecoveryPlan } from './recovery-plan.ts';
 import { rewriteUnsynced } from './rewrite-unsynced.ts';
 
@@ -66,7 +67,8 @@ export async function recoverFiles(
   const lastBefore = before.at(-1)?.base ?? -1;
   const limit = plan.scan?.limit ?? null;
   const isScanned = plan.scan !== null && (limit === null || limit > facts.logEnd);
-  const toScan = (isScanned ? bases : withReferences).filter((base) => base > lastBefore);
+  const later = (isScanned ? bases : withReferences).filter((base) => base > lastBefore);
+  const toScan = isScanned ? await scannedFiles(ports, directory, later, facts.logStart) : later;
   for (const base of bases) {
     if (kept.some((segment) => segment.base === base) || toScan.includes(base)) continue;
     await removeFiles(set, new Segment(directory, emptySummary(base)));

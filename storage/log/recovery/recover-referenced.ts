@@ -10,32 +10,14 @@ import { misnamed } from '../../segment/batch-place.ts';
 import { DamageError } from '../../segment/damage.ts';
 import { FileWindow } from '../../segment/file-window.ts';
 import { headerAt } from '../../segment/header-search.ts';
-import type { IndexPorts } from '../../segment/segment-index.ts';
-import { segmentFileName } from '../../segment/segment-name.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
 import { walkBatches } from '../../segment/segment-walk.ts';
 import { RELATIVE_MAX } from '../../segment/segment.ts';
 import type { Segment } from '../../segment/segment.ts';
 import type { LogFacts } from '../log-state.ts';
+import { pathOf, readHeader } from './candidate-files.ts';
 import { createIfMissing, extendOverHoles } from './recover-holes.ts';
 import type { Referenced } from './recovery-plan.ts';
-
-/** The files from the one that holds the log start up to the one that holds the last referenced batch. */
-export async function referencedFiles(
-  ports: IndexPorts,
-  directory: string,
-  bases: readonly Offset[],
-  { end }: Referenced,
-  logStart: Offset,
-): Promise<readonly Offset[]> {
-  const below = bases.filter((base) => base <= logStart);
-  // A stray file must not hide the segment before it.
-  for (let base = below.at(-1); base !== undefined && below.length > 1; base = below.at(-1)) {
-    if (((await readHeader(ports, pathOf(directory, base), 0))?.base ?? -1) >= base) break;
-    below.pop();
-  }
-  return bases.filter((base) => base >= (below.at(-1) ?? 0) && base < end);
-}
 
 /**
  * Extends `set` to the end of the references, through its last segment and then the files `bases`. Resolves to those of them
@@ -170,15 +152,6 @@ async function isStray(
   if (next?.base !== previous.end || next.end <= base || !isOwn(next)) return false;
   const first = await readHeader(set.ports, pathOf(set.directory, base), 0);
   return first?.base !== base || !isOwn(first);
-}
-
-async function readHeader(ports: IndexPorts, path: string, position: number): Promise<BatchHeader | null> {
-  const file = await FileWindow.open(ports, path);
-  return file.use(() => headerAt(file, position));
-}
-
-function pathOf(directory: string, base: Offset): string {
-  return `${directory}/${segmentFileName(base, 'log')}`;
 }
 
 function incomplete(set: SegmentSet, expected: Offset): DamageError {
