@@ -137,13 +137,14 @@ async function tryRecover(
   try {
     // Without records in the journal nothing is said of what was written since, nor of how it ended.
     const isWritten = !records.isEmpty && !powerLost;
-    const { set, facts } = await recoverFiles(environment.ports, path, record, plan, settings, thorough, isWritten);
+    const recovered = await recoverFiles(environment.ports, path, record, plan, settings, thorough, isWritten);
+    const { set, facts, mayLackEnd } = recovered;
     const log = new DiskLog(environment, record, facts, set, settings, plan.keep ?? offset(0));
     if (thorough && plan.touchesFiles) set.distrustCache();
     // A cut that is not synced could come undone behind what is appended next.
     if (!records.isEmpty) environment.changed(log);
     else if (set.dirty) await set.sync();
-    if (lost) log.markLossy();
+    if (lost || mayLackEnd) log.markLossy();
     return log;
   } catch (error) {
     const failure = failureOf(error);

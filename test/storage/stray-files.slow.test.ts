@@ -1,4 +1,4 @@
-/** A stray file with a segment's name, in a log whose first segments were deleted after its last checkpoint. */
+/** Stray files with the names of segments, among those that were written since the last checkpoint. */
 import { describe, expect, it } from 'vitest';
 import { createAtRest } from '../../chaos/sim/disk-damage.ts';
 import { makeBatch, StoreRig } from './store-rig.ts';
@@ -18,7 +18,7 @@ describe.each([
   ['always', false],
   ['os', true],
   ['os', false],
-] as const)('after a kill with flush=%s (repairable: %s)', (flush, isRepairable) => {
+] as const)('a file in a trimmed log with flush=%s, after a kill (repairable: %s)', (flush, isRepairable) => {
   const settings = { flush, segmentBytesMax: 10_000 };
 
   it.each(Object.entries(CONTENTS))('costs no record: %s', async (_, bytes) => {
@@ -41,5 +41,27 @@ describe.each([
       const kept = Buffer.concat((await rig.readAll(log)).map((batch) => batch.bytes));
       expect(kept.equals(Buffer.concat(pairs.slice(LOG_START / 2).map((batch) => batch.bytes)))).toBe(true);
     }
+  });
+});
+
+describe('a file beyond the end of a log with flush=os, after a kill', () => {
+  async function reopened(strays: Record<number, Uint8Array>) {
+    const settings = { flush: 'os', segmentBytesMax: 10_000 } as const;
+    const rig = new StoreRig('beyond');
+    const log = await rig.openLog(await rig.open(), settings);
+    for (const batch of pairs) await rig.persist(log, { append: [batch] });
+    rig.kill();
+    for (const [base, bytes] of Object.entries(strays)) createAtRest(rig.machine.disk, segment(Number(base)), bytes);
+    return rig.openLog(await rig.open(), settings);
+  }
+
+  it.each([[[50]], [[40, 50, 9000]]])('counts as a power loss if it is empty: %j', async (bases) => {
+    const log = await reopened(Object.fromEntries(bases.map((base) => [base, CONTENTS.empty])));
+    expect([log.failure, log.logEnd, log.lossy]).toEqual([null, 40, true]);
+  });
+
+  it('fails the log if it may hold records', async () => {
+    const log = await reopened({ 45: CONTENTS.empty, 50: makeBatch(50, 1).bytes });
+    expect(log.failure).toMatchObject({ kind: 'damaged', path: segment(40) });
   });
 });

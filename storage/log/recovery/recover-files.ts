@@ -37,6 +37,8 @@ import { rewriteUnsynced } from './rewrite-unsynced.ts';
 export interface RecoveredFiles {
   readonly set: SegmentSet;
   readonly facts: LogFacts;
+  /** An empty file lies beyond the end. It is stray, or the unsynced records before it are gone. */
+  readonly mayLackEnd: boolean;
 }
 
 /**
@@ -95,14 +97,14 @@ export async function recoverFiles(
     await plan.batches?.(async (batches) => {
       await set.append(batches);
     });
-    return { set, facts };
+    return { set, facts, mayLackEnd: false };
   }
   // A failed sync leaves pages that look written and are not.
   if (record.rescued && record.lossy) await rewriteUnsynced(set, toScan);
   const scanned = await scan(set, plan, last, fileBytes, toScan, isWritten && plan.scan.limit === null);
-  await set.trim(scanned.logStart);
-  if (set.segments.length === 0) await set.reset(scanned.logEnd);
-  return { set, facts: scanned };
+  await set.trim(scanned.facts.logStart);
+  if (set.segments.length === 0) await set.reset(scanned.facts.logEnd);
+  return { set, ...scanned };
 }
 
 /** The segments that {@link recoverFiles} leaves, if that does not depend on the files. Otherwise null. */
@@ -219,8 +221,8 @@ async function scan(
   lastBytes: number,
   bases: readonly Offset[],
   isWritten: boolean,
-): Promise<LogFacts> {
-  const state = { facts: plan.facts, opened: [...(plan.scan?.opened ?? [])] };
+): Promise<Omit<RecoveredFiles, 'set'>> {
+  const state = { facts: plan.facts, opened: [...(plan.scan?.opened ?? [])], mayLackEnd: false };
   const limit = plan.scan?.limit ?? null;
   const believe = (position: BatchPosition): boolean => {
     const lastTerm = state.facts.terms.at(-1)?.term ?? state.facts.logStartTerm;
@@ -264,6 +266,12 @@ async function scan(
       if (segment.bytes > 0) continue;
       set.disown(segment);
     }
+    // It stays until a later start, so that a crash before the next checkpoint does not hide the doubt.
+    if (isWritten && !follows && base > set.end && size === 0) {
+      set.ports.warn?.('an empty file beyond the end of a log counts as a power loss', { path: segment.path });
+      state.mayLackEnd = true;
+      continue;
+    }
     // Files are begun one after the other, each when the one before it has been written.
     if (isWritten && !follows && base > set.end) throw incomplete(set, whole ? null : read, base);
     // One that lies below was removed before and is back, because that was not synced: it says nothing of what follows.
@@ -272,7 +280,7 @@ async function scan(
     await removeFiles(set, segment);
   }
   openTerms(state, state.facts.logEnd);
-  return state.facts;
+  return { facts: state.facts, mayLackEnd: state.mayLackEnd };
 }
 
 /** Its indexes too: the next segment of that name would be searched by them. */
