@@ -50,20 +50,24 @@ export function checkClocks(offsets: readonly ClockOffset[]): readonly Finding[]
   ];
 }
 
-export function checkHealth(
-  status: Pick<Assessment, 'verdict' | 'reasons'> & { readonly controller: number | null },
-): Finding {
-  const { verdict, reasons, controller } = status;
+interface HealthStatus extends Pick<Assessment, 'verdict' | 'reasons'> {
+  readonly controller: number | null;
+  readonly brokers: readonly { readonly fenced: boolean }[];
+}
+
+export function checkHealth(status: HealthStatus): Finding {
+  const { verdict, reasons } = status;
   const severity = ({ healthy: 'ok', degraded: 'warning', unavailable: 'error' } as const)[verdict];
-  return finding(
-    'health',
-    severity,
-    [verdict, ...reasons].join('; '),
-    controller === null
-      ? `start or reconnect the missing nodes; ${IF_MAJORITY_IS_LOST}`
-      : `start the missing nodes; ${ifGoneForGood([])}; see \`flotilla cluster status\` and \`flotilla explain partition\`; ` +
-          `if a partition stays leaderless, see "Who may lead" in docs/operate/durability.md`,
-  );
+  return finding('health', severity, [verdict, ...reasons].join('; '), healthFix(status));
+}
+
+function healthFix({ controller, brokers }: HealthStatus): string {
+  if (controller === null) return `start or reconnect the missing nodes; ${IF_MAJORITY_IS_LOST}`;
+  const details = 'see `flotilla cluster status` and `flotilla explain partition`; if a partition stays leaderless';
+  const manual = 'see "Who may lead" in docs/operate/durability.md';
+  return brokers.some(({ fenced }) => fenced)
+    ? `start the missing nodes; ${ifGoneForGood([])}; ${details}, ${manual}`
+    : `${details}, check that no node has started without its volume, and ${manual}`;
 }
 
 export function checkFeatureLevel({ featureLevel, brokers }: Versions): Finding {

@@ -71,7 +71,15 @@ it.each([
   const diagnosis = diagnose({ status, unreachable: [2], local: null }, findings);
   const fix = expect.stringContaining(wayOut);
   expect(diagnosis.findings.map((each) => each.fix)).toEqual([fix, findings[1].fix, findings[2].fix]);
-  expect(checkHealth({ verdict: 'unavailable', reasons: [], controller }).fix).toContain(wayOut.replace(' 2', ''));
+  expect(checkHealth({ verdict: 'unavailable', reasons: [], controller, brokers: [{ fenced: true }] }).fix).toContain(
+    wayOut.replace(' 2', ''),
+  );
+});
+
+it('names a missing volume, and no missing node, while all nodes run', () => {
+  const { fix } = checkHealth({ verdict: 'unavailable', reasons: [], controller: 1, brokers: [{ fenced: false }] });
+  expect(fix).toContain('its volume');
+  expect(fix).not.toMatch(/missing nodes|decommission/);
 });
 
 it('names the rescue for missing voters also when no status can be read', () => {
