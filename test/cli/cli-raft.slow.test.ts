@@ -179,6 +179,15 @@ describe('without a majority', () => {
       );
     }));
 
+  it('the status of a node that has not joined says so', () =>
+    tell({}, async ({ cluster }) => {
+      for (const node of [1, 2, 3]) cluster.kill(node);
+      cluster.machine(1).wipe();
+      await cluster.wait(cluster.start(1));
+      const { error } = await cluster.wait(operator(cluster).start(clusterStatus, {}));
+      expect(error?.message).toContain('node 1 is running, but has not joined its cluster');
+    }));
+
   it('a waiting command notices nodes that fall silent, and their return', () =>
     tell({}, async ({ cluster }) => {
       for (const node of [2, 3]) cluster.machine(node).pause();

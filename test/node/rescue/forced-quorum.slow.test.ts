@@ -45,6 +45,17 @@ it('the jump of a term counts only where the data does not say', () => {
   expect([{}, { isForced: false }, { term: 2, isForced: true }].map(endWith)).toEqual([5, 6, 5]);
 });
 
+it('a node that meets two leaders of one term exits, and names the way out', async () => {
+  const disaster = await Disaster.ofThree();
+  await disaster.stop();
+  disaster.lose(3);
+  for (const node of [1, 2]) await disaster.rescue([node]);
+  const { cluster } = disaster;
+  for (const node of [1, 2, 3]) void cluster.start(node);
+  await cluster.run(5000);
+  expect(cluster.ends[0]?.reason).toMatch(/^exit 70: .*both lead term.*the cluster is split.*with the join setting/);
+});
+
 it('survivors that were rescued separately name a way out, and are not merged', async () => {
   const disaster = await Disaster.ofThree();
   const { cluster } = disaster;
