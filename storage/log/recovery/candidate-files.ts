@@ -42,6 +42,7 @@ async function beginsAtName(ports: IndexPorts, directory: string, base: Offset):
   return (await readHeader(ports, pathOf(directory, base), 0))?.base === base;
 }
 
+/** Null if the file has no valid header at that byte. */
 export async function readHeader(ports: IndexPorts, path: string, position: number): Promise<BatchHeader | null> {
   const file = await FileWindow.open(ports, path);
   return file.use(() => headerAt(file, position));
