@@ -1,10 +1,12 @@
 /** Calls the handler for some records of one partition until they are finished: it retries, divides batches and stores dead letters. */
 import type { LogRecord } from '../../../../storage/batch/index.ts';
+import type { TopicPartition } from '../../leader-requests.ts';
 import { isCausedBy } from '../job-timeout.ts';
 import { decidingFailure, isQueueFull, usesAttempt } from './call-failure.ts';
 import { HandlerCall } from './handler-call.ts';
 import type { CallSource, Failure } from './handler-call.ts';
-import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
+import type { PartitionState } from './partition-state.ts';
+import type { RunnerContext } from './runner-context.ts';
 
 const RETRY_MIN_MS = 100;
 const RETRY_MAX_MS = 5000;
@@ -13,7 +15,9 @@ const HOLD_MS = 1000;
 
 export const retryPauseMs = (failures: number): number => Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** failures);
 
-type Runner = Pick<PartitionRunner, 'topic' | 'topicId' | 'partition' | 'mustStop' | 'cancel' | 'advanceTo'>;
+interface Runner extends TopicPartition, Pick<PartitionState, 'topicId' | 'cancel' | 'advanceTo'> {
+  mustStop(): boolean;
+}
 
 export class HandlerLoop {
   readonly #context: RunnerContext;

@@ -10,7 +10,7 @@ import type { TopicPartition } from '../../leader-requests.ts';
 import { bytesOf } from '../../open-batches.ts';
 import { BUFFERED_BYTES_MAX } from './fetch-buffer.ts';
 import { PartitionRunner } from './partition-runner.ts';
-import type { RunnerContext } from './partition-runner.ts';
+import type { RunnerContext } from './runner-context.ts';
 
 const WINDOW_BYTES = 16 << 20;
 /** Of all partitions. The rest is kept for those that have nothing to do. */

@@ -3,7 +3,7 @@ import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
 import { bytesOf } from '../../open-batches.ts';
 import { PartitionRunner } from './partition-runner.ts';
-import type { RunnerContext } from './partition-runner.ts';
+import type { RunnerContext } from './runner-context.ts';
 
 /** Of all partitions. Below it, a busy partition is fetched once ahead. */
 const READ_AHEAD_BYTES = 16 << 20;

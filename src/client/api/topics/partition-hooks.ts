@@ -3,7 +3,8 @@ import { partitionName } from '../../leader-requests.ts';
 import { integer, invalid, text } from '../arguments.ts';
 import type { Failure } from './handler-call.ts';
 import { retryPauseMs } from './handler-loop.ts';
-import type { PartitionRunner, RunnerContext } from './partition-runner.ts';
+import type { PartitionRunner } from './partition-runner.ts';
+import type { RunnerContext } from './runner-context.ts';
 import { OVERDUE_MS } from './running-calls.ts';
 import type { AssignedPartition, ConsumeOptions, Position, TopicMessage } from './topic-types.ts';
 

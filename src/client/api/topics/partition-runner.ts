@@ -1,42 +1,10 @@
 /** Runs a consumer's handler on the records of one partition. Subclasses decide which records run when. */
 import type { LogRecord } from '../../../../storage/batch/index.ts';
-import type { Timer } from '../../../platform/ports/index.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
-import type { Pacer } from '../pacer.ts';
-import type { Wakeup } from '../wakeup.ts';
-import type { AckPolicy } from './ack-policy.ts';
-import type { DeadLetters } from './dead-letters.ts';
-import type { FetchBuffer } from './fetch-buffer.ts';
-import type { CallSource, HandlerCall } from './handler-call.ts';
+import type { CallSource } from './handler-call.ts';
 import { HandlerLoop } from './handler-loop.ts';
-import type { HandlerSlots } from './handler-slots.ts';
 import { PartitionState } from './partition-state.ts';
-import type { RunningCalls } from './running-calls.ts';
-import type { ErrorListener, TopicMessage } from './topic-types.ts';
-
-/** What the partitions of one consumer share. */
-export interface RunnerContext {
-  readonly host: object;
-  readonly handle: (call: HandlerCall) => unknown;
-  readonly onError: ErrorListener;
-  readonly pacer: Pacer;
-  readonly wakeup: Wakeup;
-  readonly slots: HandlerSlots;
-  readonly buffer: FetchBuffer;
-  readonly running: RunningCalls;
-  readonly acks: AckPolicy;
-  readonly deadLetters: DeadLetters | null;
-  /** The timer ends with the consumer. */
-  readonly setTimer: (delayMs: number, callback: () => void) => Timer;
-  /** A stop or a rebalance is due, so no handler may start. */
-  isInterrupted(): boolean;
-  /** The partition is paused, or the member cannot be sure that it still has it. */
-  isHeld(partition: TopicPartition): boolean;
-  /** The runner is idle, or has room for another fetch. */
-  onDrained(): void;
-  /** Calls the user's hook once. Resolves to false after reporting its failure. */
-  onDeadLetter(message: TopicMessage, error: unknown): Promise<boolean>;
-}
+import type { RunnerContext } from './runner-context.ts';
 
 export abstract class PartitionRunner extends PartitionState {
   readonly topic: string;
