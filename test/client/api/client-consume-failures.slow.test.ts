@@ -327,8 +327,13 @@ describe('maxAttempts', () => {
       await run(client.consume('t', handler, { group: 'g', maxAttempts: 3, ...options }));
       await cluster.pass(5000);
       expect([...seen.sort((left, right) => left - right), ...(await values())]).toEqual([0, 1, 3, 4, 5, 6, 8]);
-      expect([await values('t.g.dlq'), await committed()]).toEqual([[2, 7], { 't-0': 9 }]);
-      expect((await peek('t.g.dlq'))[0].headers).toMatchObject({
+      const letters = await values('t.g.dlq');
+      // Messages without a key have no order when they run in parallel.
+      expect(options.concurrency === undefined ? letters : letters.toSorted((left, right) => left - right)).toEqual([
+        2, 7,
+      ]);
+      expect(await committed()).toEqual({ 't-0': 9 });
+      expect((await peek('t.g.dlq'))[letters.indexOf(2)].headers).toMatchObject({
         'dead-letter-origin': 't:0:2',
         'dead-letter-group': 'g',
         'dead-letter-attempts': '3',
