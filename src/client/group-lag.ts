@@ -11,7 +11,7 @@ import { openBatches } from './open-batches.ts';
 import { storedCounts } from './partition-counts.ts';
 
 export interface PartitionLag extends TopicPartition {
-  /** The committed offset; null if the partition is assigned or new, and has no commit. */
+  /** The committed offset; null if the partition is assigned or new, or has only a stored start. */
   readonly offset: number | null;
   /** The high watermark; null, like both lags, if the leader is unavailable. */
   readonly end: number | null;
@@ -156,9 +156,13 @@ export async function groupLag(
     rows.set(name, Object.assign(row, fields));
   };
   const [admin, isShare] = [new GroupAdmin(client), protocolType === 'share'];
-  const commits = isShare ? [] : await admin.offsets(group);
-  for (const commit of isShare ? await admin.shareOffsets(group) : commits)
-    update(commit.topic, commit.partition, commit);
+  const commits = isShare ? [] : await admin.commits(group, false);
+  for (const commit of isShare ? await admin.shareOffsets(group) : []) update(commit.topic, commit.partition, commit);
+  for (const commit of commits) {
+    if (commit.offset >= 0) update(commit.topic, commit.partition, commit);
+    // `consume` has stored a start whose offset it does not know yet.
+    else if (storedCounts([commit]).size > 0) update(commit.topic, commit.partition, {});
+  }
   for (const { member, assignment } of members)
     for (const { topic, partitions } of assignment)
       for (const partition of partitions) update(topic, partition, { member });

@@ -144,6 +144,14 @@ it('commits exactly what a group printed, and moves and deletes its offsets', as
   expect(await values({ group: 'g' })).toBe('13579');
 });
 
+it('deletes a stored start that has no offset', async () => {
+  const groups = new GroupAdmin(client);
+  const start = { topic: 't', partition: 0, offset: -1, metadata: 'flotilla.partitions=2 flotilla.start=term:2' };
+  await cluster.until(groups.commit('g', [start]));
+  await run(deleteGroupOffsets, 'g', { topic: ['t'] });
+  expect(await cluster.until(groups.commits('g', false))).toEqual([]);
+});
+
 it('shares partitions with another member, and takes them back when it leaves', async () => {
   const { context, output } = open();
   const following = consume(context, 't', { group: 'g', follow: true, max: 2 });

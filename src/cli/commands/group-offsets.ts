@@ -71,7 +71,7 @@ export async function deleteGroupOffsets(context: CliContext, group: string, opt
   const { topic: topics = [], dryRun = false } = options;
   if ((await requireGroup(context, group)).protocolType === 'share') throw shareGroupError(group, '--delete-offsets');
   const names = new Set((await selected(context, topics, options)).map(partitionName));
-  const offsets = (await groups.offsets(group)).filter((commit) => names.has(partitionName(commit)));
+  const offsets = (await groups.commits(group, false)).filter((commit) => names.has(partitionName(commit)));
   if (!dryRun) await groups.deleteOffsets(group, offsets);
   const rows = offsets.map(({ topic, partition, offset }) => [topic, partition, offset]);
   const summary = `${dryRun ? 'dry run: would delete' : 'deleted'} ${counted(rows.length, 'offset')} of group ${printable(group)}`;

@@ -14,8 +14,10 @@ import type { Start } from './start-bound.ts';
 import type { StartOffers } from './start-offers.ts';
 import type { AssignedPartition } from './topic-types.ts';
 
-/** Kafka's clients read it as no commit. kafkajs's `resetOffsets` commits it for the end of a partition, and -2 for its beginning. */
+/** Kafka's clients read it as no commit. kafkajs's `resetOffsets` commits it for the end of a partition. */
 const NO_OFFSET = -1;
+/** What `resetOffsets` commits for the beginning. A member that does not know bounds then skips nothing. */
+const BEGINNING = -2;
 const BOUND = ' flotilla.start=';
 
 export interface GroupStart extends AssignedPartition {
@@ -26,16 +28,21 @@ export interface GroupStart extends AssignedPartition {
   readonly isStored: boolean;
 }
 
+/** Null for a reset. */
+function storedStart({ offset, metadata }: CommittedOffset): Start | null {
+  return offset >= 0 ? offset : parseStart(metadata?.split(BOUND)[1] ?? '');
+}
+
 /** Null for a reset to the end. */
-export function startOfCommit({ offset, metadata }: CommittedOffset): Start | null {
-  if (offset !== NO_OFFSET) return Math.max(0, offset);
-  return parseStart(metadata?.split(BOUND)[1] ?? '');
+export function startOfCommit(commit: CommittedOffset): Start | null {
+  return storedStart(commit) ?? (commit.offset === NO_OFFSET ? null : 0);
 }
 
 /** A bound goes into the metadata, so that no other client takes it for an offset. */
 export function commitOfStart({ start, count }: GroupStart): { readonly offset: number; readonly metadata: string } {
   if (typeof start === 'number') return { offset: start, metadata: countMetadata(count) };
-  return { offset: NO_OFFSET, metadata: countMetadata(count) + BOUND + formatStart(start) };
+  const offset = start.term === 0 ? BEGINNING : NO_OFFSET;
+  return { offset, metadata: countMetadata(count) + BOUND + formatStart(start) };
 }
 
 export function groupStarts(
@@ -61,8 +68,7 @@ export function groupStarts(
       const start = partition < known ? offers.lower(place, starts.of(topicId, partition)) : 0;
       return { ...place, count, isStored: false, start };
     }
-    const start = startOfCommit(commit);
-    const isStored = start !== null && commit.offset >= NO_OFFSET && count === stored.get(topic);
-    return { ...place, count, isStored, start: start ?? ends.of(topicId, partition) };
+    const isStored = storedStart(commit) !== null && count === stored.get(topic);
+    return { ...place, count, isStored, start: startOfCommit(commit) ?? ends.of(topicId, partition) };
   });
 }
