@@ -34,6 +34,12 @@ export interface GroupDescription {
   readonly members: readonly GroupMember[];
 }
 
+export interface RebalanceProgress {
+  readonly description: GroupDescription;
+  /** Of the latest heartbeat among the members that a rebalance waits for. -1: there are none. 0 if the broker does not report it. */
+  readonly heartbeatAgeMs: number;
+}
+
 export interface CommittedOffset {
   readonly topic: string;
   readonly partition: number;
@@ -80,6 +86,11 @@ export class GroupAdmin {
 
   /** Rejects with GROUP_ID_NOT_FOUND when there is no such group. */
   async describe(group: string): Promise<GroupDescription> {
+    return (await this.progress(group)).description;
+  }
+
+  /** Rejects as {@link describe} does. */
+  async progress(group: string): Promise<RebalanceProgress> {
     await this.coordinator(group);
     return this.#client.retry(async () => {
       const node = await this.coordinator(group);
@@ -91,7 +102,7 @@ export class GroupAdmin {
       const [found] = answer.groups;
       if (found === undefined) throw new ClientError('protocol', 'empty DescribeGroups response');
       if (found.groupState === 'Dead' && (found.errorCode === 0 || found.errorCode === NOT_FOUND))
-        return this.#describeNewer(node, group);
+        return { description: await this.#describeNewer(node, group), heartbeatAgeMs: 0 };
       refuseUnlessOk(found.errorCode, `group ${group}`, found.errorMessage);
       const members = found.members.map(({ memberId, groupInstanceId, clientId, clientHost, memberAssignment }) => ({
         member: memberId,
@@ -100,7 +111,7 @@ export class GroupAdmin {
         host: clientHost,
         assignment: found.protocolType === 'consumer' ? decodeAssignment(memberAssignment) : [],
       }));
-      return {
+      const description = {
         group,
         state: found.groupState,
         protocolType: found.protocolType,
@@ -109,6 +120,7 @@ export class GroupAdmin {
         ...(found.leaderId !== null && { leader: found.leaderId }),
         members,
       };
+      return { description, heartbeatAgeMs: found.heartbeatAgeMs };
     });
   }
 

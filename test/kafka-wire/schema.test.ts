@@ -50,7 +50,10 @@ const EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
   'request UnregisterBroker': ['/includeReason bool false 10000 false false'],
   'response UnregisterBroker': ['/reason string false 10000  false'],
   'request DescribeGroups': ['/includeLeader bool false 10000 false false'],
-  'response DescribeGroups': ['/groups/leaderId string true 10000 null false'],
+  'response DescribeGroups': [
+    '/groups/leaderId string true 10000 null false',
+    '/groups/heartbeatAgeMs int32 false 10001 0 false',
+  ],
 };
 
 function expectedFallback([, type, , , , , fallback]: Row): string {

@@ -67,6 +67,14 @@ function describeGroup(group: Group, authorizedOperations: number): DescribedGro
   };
 }
 
+/** A member whose handler holds up a rebalance still sends heartbeats, and one that has crashed does not. */
+function heartbeatAge({ state, members }: Group, now: number): number {
+  let age = Infinity;
+  for (const { joining, deadline, sessionTimeoutMs } of state.kind === 'preparing' ? members.values() : [])
+    if (joining === null && deadline !== null) age = Math.min(age, now - (deadline - sessionTimeoutMs));
+  return age === Infinity ? -1 : Math.max(0, Math.floor(age));
+}
+
 export function describeGroups(
   coordinator: GroupCoordinator,
   request: DescribeGroupsRequest,
@@ -77,8 +85,10 @@ export function describeGroups(
     const found = coordinator.findExisting(groupId, true);
     if (found.kind === 'refused') return describeNone(groupId, found.error, '', null);
     const group = found.partition.group(groupId);
-    if (group !== null)
-      return { ...describeGroup(group, operations), ...(request.includeLeader && { leaderId: group.leader }) };
+    if (group !== null) {
+      const own = { leaderId: group.leader, heartbeatAgeMs: heartbeatAge(group, found.partition.options.clock.now()) };
+      return { ...describeGroup(group, operations), ...(request.includeLeader && own) };
+    }
     if (context.version < NOT_FOUND_VERSION) return describeNone(groupId, 0, 'Dead', null);
     const isOther = (found.partition.consumers.group(groupId) ?? found.partition.shares.group(groupId)) !== null;
     const message = isOther ? `Group ${groupId} is not a classic group.` : `Group ${groupId} not found.`;

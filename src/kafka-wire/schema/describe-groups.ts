@@ -37,6 +37,8 @@ export const describeGroups = {
       authorizedOperations: 'int32 3+ = -2147483648',
       // Only with `includeLeader`: the member that computes the assignment.
       leaderId: 'string? 5+ tag 10000 = null',
+      // Only with `includeLeader`: the age of the latest heartbeat among the members that a rebalance waits for; -1 if there are none.
+      heartbeatAgeMs: 'int32 5+ tag 10001 = 0',
     }),
   },
 } as const satisfies ApiSchema;

@@ -57,6 +57,32 @@ describe('with a partition that has no leader', () => {
     await expectSeen('new', 3);
   });
 
+  it('a group that starts at the beginning stores a reset to it, which no client takes for the end', async () => {
+    const { cluster, run, member, revive, expectSeen, errors } = await withoutLeader();
+    const paused = await run(openClient(cluster.client(), ignore).consume('t', never, { group: 'g' }));
+    await run(paused.stop({ timeout: 0 }));
+    const commits = await run(new GroupAdmin(cluster.client()).commits('g', false));
+    expect(commits.map(({ offset }) => offset)).toEqual([0, -2, 0]);
+    await revive();
+    await cluster.pass(10_000);
+    await member(LATEST);
+    await expectSeen('old', 3);
+    expect(errors).toEqual([]);
+  });
+
+  it('the lag of a stopped group includes that partition', async () => {
+    const { client, run, member, revive, sendAll } = await withoutLeader();
+    await (await member(LATEST)).stop();
+    await revive();
+    await sendAll('new', 3);
+    const { partitions } = await run(client.groupLag('g'));
+    expect(partitions.map(({ offset, lag }) => [offset, lag])).toEqual([
+      [1, 1],
+      [null, 2],
+      [1, 1],
+    ]);
+  });
+
   it.each(['latest', 'a time'])('a consumer from %s gets later records with old timestamps', async (from) => {
     const { cluster, member, revive, sendAll, expectSeen } = await withoutLeader();
     await member({ from: from === 'latest' ? from : Math.floor(cluster.client().ports.clock.wallNow()) }, 3000);
@@ -90,6 +116,23 @@ it('stores the start of all partitions when members start together', async () =>
   await expectSeen('new', 4);
 });
 
+it.each([1, 2])('waits for an initial rebalance delay above its timeout, with %i members', async (count) => {
+  const settings = { 'group.initial.rebalance.delay.ms': 40_000 };
+  const { cluster, run, create, member, sendAll, expectSeen } = await start({ settings });
+  await create('t', 2);
+  await sendAll('old', 2);
+  const clients = upTo(count).map(() => cluster.client({ strictTimeouts: true, callTimeoutMs: 30_000 }));
+  const starting = clients.map((kafka) => openClient(kafka, ignore).consume('t', ignore, LATEST));
+  await run(
+    Promise.any(starting).then(() => clients.map((kafka) => kafka.close())),
+    100_000,
+  );
+  await sendAll('new', 2);
+  await member(LATEST);
+  await cluster.pass(40_000);
+  await expectSeen('new', 2);
+});
+
 it('resolves if its topic is deleted while it joins', async () => {
   const { cluster, client, run, create } = await start({ settings: { 'group.initial.rebalance.delay.ms': 3000 } });
   await create('t');
@@ -108,10 +151,20 @@ describe('beside a member that reads another topic', () => {
     await rig.create('other');
     await rig.sendAll('old', 4);
     await rig.send('other', ['x']);
-    await rig.run(rig.connect().consume('other', handler, { group: 'g' }));
+    const kafka = rig.cluster.client();
+    await rig.run(openClient(kafka, (error) => rig.errors.push(error)).consume('other', handler, { group: 'g' }));
     await rig.cluster.pass(1000);
-    return rig;
+    return { ...rig, crashOther: () => kafka.close() };
   }
+
+  it('waits for the removal of that member if it has crashed', async () => {
+    const { member, crashOther, sendAll, expectSeen } = await beside(ignore);
+    crashOther();
+    (await member(LATEST, 12_000)).crash();
+    await sendAll('new', 4);
+    await member(LATEST);
+    await expectSeen('new', 4);
+  });
 
   it('waits for the rebalance if that member is idle', async () => {
     const { member, sendAll, expectSeen } = await beside(ignore);

@@ -49,10 +49,13 @@ export class StoredStart {
   #phase: 'reading' | 'waiting' | 'owed' | 'over' = 'reading';
   #hasJoined = false;
   readonly #calledAt: number;
+  /** The timeout counts from here. It leaves out the time in which the coordinator waits for more members. */
+  #waitingSince: number;
 
   constructor(context: StoredStartContext) {
     this.#context = context;
     this.#calledAt = context.kafka.ports.clock.now();
+    this.#waitingSince = this.#calledAt;
     this.#unstored = placesOf(context.starts.topics);
   }
 
@@ -85,7 +88,9 @@ export class StoredStart {
         wakeup.notify();
       });
     }
-    await wakeup.until(() => isDecided() || failure !== undefined || kafka.closed, this.#timeoutMs);
+    const isOver = (): boolean => isDecided() || failure !== undefined || kafka.closed;
+    const timeLeft = (): number => this.#waitingSince + this.#timeoutMs - kafka.ports.clock.now();
+    while (!isOver() && timeLeft() > 0) await wakeup.until(isOver, Math.ceil(timeLeft()));
     const isInTime = isDecided();
     if (this.#phase !== 'owed') this.#phase = 'over';
     reader.close();
@@ -156,18 +161,24 @@ export class StoredStart {
     }
   }
 
-  /** Null if the group has no other member. `by` changes when the wait must begin again. */
+  /** Null if no other member holds up the start. `by` changes when the wait must begin again. */
   async #obstacle(groups: GroupAdmin, mayRunHandlers: boolean): Promise<{ by: string; patienceMs: number } | null> {
     const context = this.#context;
-    const described = await groups.describe(context.group).catch((error: unknown) => {
+    const progress = await groups.progress(context.group).catch((error: unknown) => {
       if (error instanceof ClientError && error.code === 'GROUP_ID_NOT_FOUND') return null;
       throw error;
     });
-    const others = described?.members.map(({ member }) => member).filter((id) => id !== context.memberId()) ?? [];
-    if (described === null || others.length === 0) return null;
-    const { coordinator, state } = described;
-    return mayRunHandlers && state === 'PreparingRebalance'
-      ? { by: `${coordinator}`, patienceMs: Math.min(REJOIN_MS, this.#timeoutMs / 2) }
-      : { by: `${coordinator} ${state} ${others.join()}`, patienceMs: Math.min(SILENT_MS, this.#timeoutMs * 0.8) };
+    if (progress === null) return null;
+    const { heartbeatAgeMs, description } = progress;
+    const { coordinator, state, members } = description;
+    const others = members.map(({ member }) => member).filter((id) => id !== context.memberId());
+    const isPreparing = state === 'PreparingRebalance';
+    const isDelayed = isPreparing && (others.length === 0 || heartbeatAgeMs < 0);
+    if (isDelayed && !this.#hasJoined) this.#waitingSince = context.kafka.ports.clock.now();
+    if (isDelayed || others.length === 0) return null;
+    const [busyMs, silentMs] = [Math.min(REJOIN_MS, this.#timeoutMs / 2), Math.min(SILENT_MS, this.#timeoutMs * 0.8)];
+    return mayRunHandlers && isPreparing
+      ? { by: `${coordinator}`, patienceMs: heartbeatAgeMs < busyMs ? busyMs : silentMs }
+      : { by: `${coordinator} ${state} ${others.join()}`, patienceMs: silentMs };
   }
 }
