@@ -7,6 +7,7 @@
  * ```
  */
 import { millis } from '../../raft/index.ts';
+import type { StateMemory } from '../cluster/memory/index.ts';
 import {
   GROUP_HEARTBEAT_INTERVAL,
   GROUP_SESSION_TIMEOUT,
@@ -51,6 +52,7 @@ export interface CoordinatorsOptions {
   readonly image: () => MetadataImage;
   readonly isStale: () => boolean;
   readonly rpc: Rpc;
+  readonly memory: StateMemory;
   readonly hosting: Pick<Hosting, 'all' | 'use'>;
   readonly producerIds: { next(): Promise<number | null> };
   /** Has an internal topic made, once at a time. */
@@ -130,6 +132,21 @@ export class Coordinators {
       topic: this.transactions.topic,
       timeout: millis(VERIFY_TIMEOUT + linkAllowance(config.timing)),
       clock,
+    });
+    this.#reportUsage(options.memory);
+  }
+
+  #reportUsage(memory: StateMemory): void {
+    const { groups, transactions } = this;
+    memory.report('groups', {
+      bytes: () => groups.memory.bytes(),
+      limit: () => groups.memory.limit(),
+      describe: () => groups.describeGroups(),
+    });
+    memory.report('transactions', {
+      bytes: () => transactions.memory.bytes(),
+      limit: () => transactions.memory.limit(),
+      describe: () => transactions.describeIds(),
     });
   }
 

@@ -31,7 +31,7 @@ export function makeClients(parts: Needs<'security'>): ClientServer {
 }
 
 export function makeCoordinators(
-  parts: Needs<'rpc' | 'hosting' | 'serving' | 'requests'>,
+  parts: Needs<'rpc' | 'hosting' | 'serving' | 'requests' | 'memory'>,
   producerIds: ProducerIds,
 ): Coordinators {
   const { config, ports } = parts.options;
@@ -41,6 +41,7 @@ export function makeCoordinators(
     image: () => parts.image(),
     rpc: parts.rpc,
     hosting: parts.hosting,
+    memory: parts.memory,
     producerIds,
     isStale: () => parts.serving.staleness !== null,
     ensureTopic: (name, settings) => parts.requests.ensureTopic(name, settings),

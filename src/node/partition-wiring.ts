@@ -10,6 +10,7 @@ import {
   NodeBackups,
   partitionSettings,
   ProducerExchange,
+  ProducerMemory,
   QuorumGroups,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
@@ -19,7 +20,9 @@ import type { Needs } from './builder-context.ts';
 import { groupConfig } from './node-groups.ts';
 import type { NodeParts } from './node-parts.ts';
 
-export function makeHosting(parts: Needs<'rpc' | 'replicas' | 'serving' | 'client' | 'requests' | 'found'>): Hosting {
+export function makeHosting(
+  parts: Needs<'rpc' | 'replicas' | 'serving' | 'client' | 'requests' | 'found' | 'memory'>,
+): Hosting {
   const { config, ports, store, incarnation } = parts.options;
   const producers = new ProducerExchange({
     store,
@@ -29,6 +32,8 @@ export function makeHosting(parts: Needs<'rpc' | 'replicas' | 'serving' | 'clien
     image: () => parts.image(),
     partition: (topicId, index) => parts.later.hosting.partition(topicId, index),
   });
+  const producerMemory = new ProducerMemory(parts.memory.limit('producers'), () => ports.clock.now(), ports.log);
+  parts.memory.report('producers', producerMemory);
   return new Hosting({
     self: config.node,
     incarnation,
@@ -57,6 +62,7 @@ export function makeHosting(parts: Needs<'rpc' | 'replicas' | 'serving' | 'clien
       onQueuePartition: (partition) => parts.later.queueEngine.host(partition),
       onPinned: (partition) => parts.later.forwarding.onPinned(partition),
       producerPeers: (id) => producers.peersOf(id),
+      producerMemory,
       isHeld: (id) => parts.later.backups.holds.covers(id),
       dependsOnLowNodes: (id) => dependsOnNodes(parts.later, id, parts.later.withoutSpace.latest.sends),
       hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(parts.image(), topicId, index),

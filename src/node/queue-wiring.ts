@@ -90,18 +90,19 @@ export function makeRouting(
 }
 
 export function makeHalfMessages(
-  parts: Needs<'queueEngine' | 'queueHoles' | 'queues' | 'operations' | 'security'>,
+  parts: Needs<'queueEngine' | 'queueHoles' | 'queues' | 'operations' | 'security' | 'memory'>,
 ): NodeHalfMessages {
   const context = { ...queueContext(parts), operations: parts.operations.internal };
   return new NodeHalfMessages(context, parts.security.authorizer);
 }
 
-export function queueContext(parts: Needs<'queueEngine' | 'queueHoles' | 'queues'>): OperationContext {
+export function queueContext(parts: Needs<'queueEngine' | 'queueHoles' | 'queues' | 'memory'>): OperationContext {
   const { clock, log, cron, disk, keyValues, random } = parts.options.ports;
   return {
     ...{ clock, log, cron, disk, keyValues, random },
     dataDirectory: parts.options.config.dataDirectory,
     traceBytesMax: parts.options.config.thresholds?.trace,
+    memory: parts.memory,
     engine: parts.queueEngine,
     holes: parts.queueHoles,
     queues: parts.queues,

@@ -34,6 +34,7 @@ import type { ImportEnd, ImportOutcome } from './writes/partition-import.ts';
 import type { PartitionSettings } from './partition-settings.ts';
 import { PartitionWrites } from './writes/partition-writes.ts';
 import type { Leading } from './writes/partition-writes.ts';
+import type { ProducerMemory } from './producers/producer-memory.ts';
 import type { ProducerPeers } from './producers/producer-replay.ts';
 import { ProducerTracker } from './producers/producer-tracker.ts';
 import type { QueueHooks } from './queue-hooks.ts';
@@ -75,6 +76,7 @@ export interface PartitionHooks {
   /** A forwarded batch pins the log until `settleForward` is called for it. */
   readonly onPinned?: (partition: Partition) => void;
   readonly producerPeers?: (id: PartitionId) => ProducerPeers;
+  readonly producerMemory?: ProducerMemory;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
   /** Whether it cannot commit without nodes that are low on disk space. */
@@ -135,6 +137,8 @@ export class Partition {
       wallNow: hooks.wallNow,
       isAvailable: () => this.#isAvailable(),
       sink: hooks.sink,
+      topic: id.topic,
+      memory: hooks.producerMemory,
       expirationMs: () => this.#settings.producerExpirationMs,
       highWatermark: () => this.#highWatermark,
       onProgress: () => {

@@ -37,32 +37,28 @@ export const STATE_KINDS = {
   groups: {
     label: 'groups and offsets',
     share: 0.15,
-    costs: { group: 1400, offset: 330 },
+    // `record`: of a group, a member or a share partition. `topic`: each one in which a group has offsets.
+    costs: { group: 1100, topic: 300, offset: 330, character: 2, record: 600, recordByte: 5 },
     remedy: 'delete unused groups',
   },
   producers: {
     label: 'producers',
-    share: 0.1,
-    costs: { producer: 512, abortedTransaction: 56 },
-    remedy: 'reuse producers',
+    share: 0.12,
+    // In each replica, with all five batches.
+    costs: { producer: 900 },
+    remedy: 'reuse producers, lower producer.id.expiration.ms',
   },
   transactions: {
     label: 'transactional ids',
-    share: 0.03,
-    costs: { transactionalId: 350 },
-    remedy: 'reuse transactional ids',
+    share: 0.05,
+    costs: { transactionalId: 350, recordByte: 2 },
+    remedy: 'reuse transactional ids, lower transactional.id.expiration.ms',
   },
   schedules: {
     label: 'schedules',
     share: 0.03,
-    costs: { schedule: 4608 },
+    costs: { schedule: 4608, storedByte: 2 },
     remedy: 'delete unused schedules',
-  },
-  deduplication: {
-    label: 'deduplication ids',
-    share: 0.04,
-    costs: { id: 96 },
-    remedy: 'shorten the deduplication window',
   },
   routing: {
     label: 'exchanges, bindings and policies',

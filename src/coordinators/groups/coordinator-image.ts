@@ -13,6 +13,7 @@ import type { KeyValueRecord, LogImage, RecordPlace } from '../log/index.ts';
 import type { GroupMetadataValue, WireCodec } from '../../kafka-wire/index.ts';
 import { decodeRecord, groupRecord, offsetRecord } from './coordinator-record.ts';
 import type { CommittedOffset } from './coordinator-record.ts';
+import { offsetCost, recordCost, topicCost } from './group-costs.ts';
 import { PendingOffsets } from './offsets/pending-offsets.ts';
 
 interface Stored<Value> {
@@ -60,6 +61,7 @@ export class CoordinatorImage implements LogImage<RecordName> {
   /** Those of them that are no readable offset or group, until one with their key is. */
   readonly #unreadable = new Set<string>();
   #liveBytes = 0;
+  #chargedBytes = 0;
 
   constructor(codec: WireCodec) {
     this.#codec = codec;
@@ -67,6 +69,11 @@ export class CoordinatorImage implements LogImage<RecordName> {
 
   get liveBytes(): number {
     return this.#liveBytes;
+  }
+
+  /** The estimated heap of the records and offsets. */
+  get chargedBytes(): number {
+    return this.#chargedBytes + this.pending.chargedBytes;
   }
 
   /** Takes in the next record of the log; keeps no view of its bytes. Returns why it was not understood, or null. */
@@ -102,9 +109,14 @@ export class CoordinatorImage implements LogImage<RecordName> {
   #applyOffset(group: string, topic: string, partition: number, stored: StoredOffset | null): void {
     const topics = this.#offsets.get(group) ?? new Map<string, Map<number, StoredOffset>>();
     const partitions = topics.get(topic) ?? new Map<number, StoredOffset>();
-    this.#liveBytes += (stored?.bytes ?? 0) - (partitions.get(partition)?.bytes ?? 0);
+    const former = partitions.get(partition);
+    this.#liveBytes += (stored?.bytes ?? 0) - (former?.bytes ?? 0);
+    if (former !== undefined) this.#chargedBytes -= offsetCost(former.value.metadata);
+    if (stored !== null) this.#chargedBytes += offsetCost(stored.value.metadata);
+    const hadTopic = partitions.size > 0;
     if (stored === null) partitions.delete(partition);
     else partitions.set(partition, stored);
+    if (hadTopic !== partitions.size > 0) this.#chargedBytes += (hadTopic ? -1 : 1) * topicCost(group, topic);
     if (partitions.size === 0) topics.delete(topic);
     else topics.set(topic, partitions);
     if (topics.size === 0) this.#offsets.delete(group);
@@ -112,9 +124,14 @@ export class CoordinatorImage implements LogImage<RecordName> {
   }
 
   #applyGroup(group: string, stored: Stored<Uint8Array> | null): void {
-    this.#liveBytes += (stored?.bytes ?? 0) - (this.#groups.get(group)?.bytes ?? 0);
+    this.#countRecord(this.#groups.get(group)?.bytes ?? 0, stored?.bytes ?? 0);
     if (stored === null) this.#groups.delete(group);
     else this.#groups.set(group, stored);
+  }
+
+  #countRecord(formerBytes: number, bytes: number): void {
+    this.#liveBytes += bytes - formerBytes;
+    this.#chargedBytes += recordCost(bytes) - recordCost(formerBytes);
   }
 
   /** Written again by a rewrite, it would pass for newer than what has taken its place. */
@@ -125,7 +142,7 @@ export class CoordinatorImage implements LogImage<RecordName> {
   #applyOther(record: KeyValueRecord, bytes: number): void {
     const name = nameOf(record.key);
     const former = this.#others.get(name);
-    this.#liveBytes += (record.value === null ? 0 : bytes) - (former === undefined ? 0 : recordBytes(former));
+    this.#countRecord(former === undefined ? 0 : recordBytes(former), record.value === null ? 0 : bytes);
     if (record.value === null) this.#others.delete(name);
     else this.#others.set(name, { key: new Uint8Array(record.key), value: new Uint8Array(record.value) });
   }
@@ -160,6 +177,10 @@ export class CoordinatorImage implements LogImage<RecordName> {
       for (const [partition, { value }] of partitions) all.push({ ...value, topic, partition });
     }
     return all;
+  }
+
+  hasTopic(group: string, topic: string): boolean {
+    return this.#offsets.get(group)?.has(topic) === true;
   }
 
   /** Offsets that count, or may one day. */

@@ -15,7 +15,7 @@ import { assert, millis } from '../../../raft/index.ts';
 import type { Millis, Random } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
-import type { LogMarker, PartitionLog, RecordRun, Settled } from '../log/index.ts';
+import type { CoordinatorMemory, LogMarker, PartitionLog, RecordRun, Settled } from '../log/index.ts';
 import { Periodic } from '../../platform/ports/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
@@ -27,6 +27,7 @@ import { CoordinatorImage, tombstoneOf } from './coordinator-image.ts';
 import type { RecordName } from './coordinator-image.ts';
 import { groupRecord } from './coordinator-record.ts';
 import { stepGroup } from './classic/group.ts';
+import { GROUP_COST } from './group-costs.ts';
 import { classicEnd } from './group-downgrade.ts';
 import { mustRebalance, renamed, restoreGroup, snapshotGroup } from './classic/group-snapshot.ts';
 import { emptyGroup } from './classic/group-state.ts';
@@ -55,6 +56,7 @@ export interface CoordinatorPartitionOptions {
   readonly topics: () => TopicsView;
   readonly mayBeRocketMq?: ExpiryContext['mayBeRocketMq'];
   readonly losses: LoweringSources;
+  readonly memory: CoordinatorMemory;
 }
 
 export class CoordinatorPartition {
@@ -111,6 +113,14 @@ export class CoordinatorPartition {
     return this.options.log.partition;
   }
 
+  get groupCount(): number {
+    return this.#groups.size + this.consumers.size + this.shares.size;
+  }
+
+  get chargedBytes(): number {
+    return this.groupCount * GROUP_COST + this.image.chargedBytes;
+  }
+
   /** Begins to read the log; until it is done every request is refused with 14. */
   start(): void {
     this.#term.start();
@@ -146,7 +156,7 @@ export class CoordinatorPartition {
       );
     this.#retentionChecks?.start();
     if (this.#active) this.lowering.start();
-    return { groups: this.#groups.size + this.consumers.size + this.shares.size };
+    return { groups: this.groupCount };
   }
 
   /** A group of which the image knows. */
@@ -218,21 +228,20 @@ export class CoordinatorPartition {
     return this.#groups.values();
   }
 
-  /** Whether one more group may be made. */
-  hasRoom(): boolean {
-    const { settings, sink } = this.options;
-    const groups = this.#groups.size + this.consumers.size + this.shares.size;
-    if (groups < settings.partitionGroupsMax) return true;
-    const { partition } = this;
+  /** Why this group may not be created; null if it may. */
+  refuseNewGroup(id: string): string | null {
+    const { settings, sink, memory } = this.options;
+    const { partition, groupCount: groups } = this;
+    if (groups < settings.partitionGroupsMax) return memory.admits(id, GROUP_COST, 'new') ? null : memory.refusal;
     sink.log('warn', 'new group rejected: the partition has reached its group limit', { partition, groups });
-    return false;
+    return 'The coordinator has reached its group limit.';
   }
 
-  /** The group, made if it is not there; null when the partition has as many groups as it may have. */
+  /** The group, made if it is not there; null when there is no room for it. */
   groupForced(id: string): Group | null {
     const found = this.#groups.get(id);
     if (found !== undefined) return found;
-    if (!this.hasRoom()) return null;
+    if (this.refuseNewGroup(id) !== null) return null;
     const made = emptyGroup(id, this.options.clock.wallNow());
     this.#groups.set(id, made);
     return made;

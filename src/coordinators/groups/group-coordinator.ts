@@ -11,8 +11,9 @@
  */
 import type { Random, Term } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { InternalTopic, LedPartitions } from '../log/index.ts';
+import { CoordinatorMemory, InternalTopic, LedPartitions } from '../log/index.ts';
 import type { LogMarker, PartitionLog } from '../log/index.ts';
+import { describeNames } from '../../cluster/memory/index.ts';
 import { lastLossTerm } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
@@ -29,6 +30,9 @@ import type { TopicFilter } from './consumer/topics-view.ts';
 
 /** The internal topic that holds groups and offsets: 50 partitions, `cleanup.policy=compact`. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
+
+/** The part of the memory limit that new groups leave to existing ones. */
+const MEMORY_RESERVE = 0.2;
 
 export interface GroupCoordinatorOptions {
   readonly settings: CoordinatorSettings;
@@ -86,6 +90,7 @@ export function clientNameOf({ clientId }: GroupRequestContext): string {
 export class GroupCoordinator {
   readonly options: GroupCoordinatorOptions;
   readonly topic: InternalTopic;
+  readonly memory: CoordinatorMemory;
   readonly rebalances = new RebalanceHistory();
   readonly #codec = new WireCodec();
   readonly #led = new LedPartitions((log) => this.#make(log));
@@ -97,6 +102,30 @@ export class GroupCoordinator {
       image: options.image,
       ensure: options.ensureOffsetsTopic,
     });
+    const { image, clock, sink } = options;
+    this.memory = new CoordinatorMemory({
+      kind: 'groups',
+      topic: OFFSETS_TOPIC,
+      reserve: MEMORY_RESERVE,
+      image,
+      clock,
+      sink,
+      led: () => this.partitions(),
+    });
+  }
+
+  /** For a warning about memory. */
+  describeGroups(): string {
+    const groups = this.partitions().flatMap((led) => [
+      ...led.groups(),
+      ...led.consumers.groups(),
+      ...led.shares.groups(),
+    ]);
+    return describeNames(
+      groups.length,
+      'groups',
+      groups.map(({ id }) => id),
+    );
   }
 
   /** This node leads a partition in a (new) term: what an earlier term left is dropped, and the log is read. */
@@ -111,7 +140,13 @@ export class GroupCoordinator {
     const around = { settings, clock, random: forked, sink, codec, patterns, topics, losses: { image, askTermStarts } };
     const mayBeRocketMq = (group: string, stored: NamedOffset): boolean =>
       suggestsRocketMq(image(), servesRocketMq, group, stored);
-    return new CoordinatorPartition({ log, ...around, mayBeRocketMq, rebalances: this.rebalances });
+    return new CoordinatorPartition({
+      log,
+      ...around,
+      mayBeRocketMq,
+      rebalances: this.rebalances,
+      memory: this.memory,
+    });
   }
 
   /** This node does not lead the partition any more, or not in `term`. Does nothing when a later term has begun already. */

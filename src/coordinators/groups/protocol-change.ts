@@ -47,8 +47,8 @@ export function consumerGroupPlace(
   if (partition.shares.group(groupId) !== null) return notConsumer(groupId);
   const classic = partition.group(groupId);
   if (classic === null) {
-    if (partition.consumers.group(groupId) === null && joins && !partition.hasRoom())
-      return refused(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code, 'The coordinator has reached its group limit.');
+    const refusal = partition.consumers.group(groupId) === null && joins ? partition.refuseNewGroup(groupId) : null;
+    if (refusal !== null) return refused(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code, refusal);
     return { kind: 'free', beginning: null };
   }
   if (!joins) return notConsumer(groupId);

@@ -69,7 +69,7 @@ async function restoreOffsets(coordinator: GroupCoordinator, request: RestoreGro
   const { partition: led } = found;
   if (led.shares.group(groupId) !== null) return failure('GROUP_ID_NOT_FOUND', `Group ${groupId} is a share group.`);
   if (led.consumers.group(groupId) === null && led.groupForced(groupId) === null)
-    return failure('COORDINATOR_NOT_AVAILABLE', 'The coordinator has reached its group limit.');
+    return failure('COORDINATOR_NOT_AVAILABLE', led.refuseNewGroup(groupId));
   const { codec, clock, settings } = led.options;
   // The retention of the offsets starts again, or an old backup's would expire at once.
   const common = { leaderTerm: null, committedAt: clock.wallNow(), expiresAt: null };

@@ -1,5 +1,6 @@
 /** The face of what coordinators have in common: their partition of an internal topic, and who leads it. */
 export { Alarm } from './alarm.ts';
+export { CoordinatorMemory } from './coordinator-memory.ts';
 export { inBatches } from './in-batches.ts';
 export { InternalTopic } from './internal-topic.ts';
 export { LedPartitions } from './led-partitions.ts';

@@ -6,7 +6,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import { offsetCommit, offsetFetch, RESET_MARK, ROCKETMQ_MARK } from '../groups/index.ts';
-import { ERROR_CODES } from '../../kafka-wire/index.ts';
+import { ERROR_CODES, isFar } from '../../kafka-wire/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { LogSink, Timer } from '../../platform/ports/index.ts';
 import { OK, ok, queueError } from '../../queue/service/index.ts';
@@ -99,6 +99,9 @@ async function store(node: GroupNode, offsets: readonly GroupOffset[], committed
   const request = { groupId, ...member, retentionTimeMs: -1, topics };
   const response = await offsetCommit(node.coordinators.groups, request, CONTEXT);
   const failed = response.topics.flatMap(({ partitions }) => partitions).find(({ errorCode }) => errorCode !== 0);
+  const { memory } = node.coordinators.groups;
+  if (failed?.errorCode === ERROR_CODES.INVALID_COMMIT_OFFSET_SIZE.code && !offsets.some(({ offset }) => isFar(offset)))
+    return queueError('full', memory.refusal);
   return failed === undefined ? OK : errorOf(failed.errorCode, groupId);
 }
 

@@ -11,8 +11,9 @@
  */
 import type { Term } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { InternalTopic, LedPartitions } from '../log/index.ts';
+import { CoordinatorMemory, InternalTopic, LedPartitions } from '../log/index.ts';
 import type { PartitionLog } from '../log/index.ts';
+import { describeNames } from '../../cluster/memory/index.ts';
 import { gapsOf } from '../../cluster/metadata/index.ts';
 import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -47,6 +48,7 @@ export type FoundTransactions =
 export class TransactionCoordinator {
   readonly options: TransactionCoordinatorOptions;
   readonly topic: InternalTopic;
+  readonly memory: CoordinatorMemory;
   readonly #codec = new WireCodec();
   readonly #led = new LedPartitions((log) => this.#make(log));
   #brokers: MetadataImage['brokers'] | null = null;
@@ -54,6 +56,22 @@ export class TransactionCoordinator {
   constructor(options: TransactionCoordinatorOptions) {
     this.options = options;
     this.topic = new InternalTopic({ name: TRANSACTIONS_TOPIC, image: options.image, ensure: options.ensureTopic });
+    const { image, clock, sink } = options;
+    this.memory = new CoordinatorMemory({
+      kind: 'transactions',
+      topic: TRANSACTIONS_TOPIC,
+      reserve: 0,
+      image,
+      clock,
+      sink,
+      led: () => this.partitions(),
+    });
+  }
+
+  /** For a warning about memory. */
+  describeIds(): string {
+    const ids = this.partitions().flatMap(({ image }) => [...image.ids()]);
+    return describeNames(ids.length, 'transactional ids', ids);
   }
 
   /** This node leads a partition in a (new) term: what an earlier term left is dropped, and the log is read. */
@@ -75,6 +93,7 @@ export class TransactionCoordinator {
       freshProducerId,
       gaps,
       metadata: image,
+      memory: this.memory,
     });
   }
 

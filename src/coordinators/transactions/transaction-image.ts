@@ -67,6 +67,10 @@ export class TransactionImage implements LogImage<TransactionName> {
     return this.#entries.size;
   }
 
+  ids(): Iterable<string> {
+    return this.#entries.keys();
+  }
+
   /** The id as decisions see it. */
   known(transactionalId: string): Known {
     const entry = this.#entries.get(transactionalId);

@@ -14,9 +14,10 @@
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
+import { STATE_KINDS } from '../../cluster/memory/index.ts';
 import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
-import type { KeyValueRecord, PartitionLog } from '../log/index.ts';
+import type { CoordinatorMemory, KeyValueRecord, PartitionLog } from '../log/index.ts';
 import { Periodic, sleep } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
@@ -38,6 +39,9 @@ import type { Transaction } from './transaction.ts';
 const RECONNECT_MS = 600_000;
 /** The longest that the CompleteX of a queue transaction waits for another append. */
 const COMPLETE_MS = 50;
+const COSTS = STATE_KINDS.transactions.costs;
+/** The record of a new id, without the id; rounded up. */
+const NEW_RECORD_BYTES = 64;
 
 export interface TransactionPartitionOptions {
   readonly log: PartitionLog;
@@ -46,6 +50,7 @@ export interface TransactionPartitionOptions {
   readonly sink: LogSink;
   readonly codec: WireCodec;
   readonly markers: MarkerPort;
+  readonly memory: CoordinatorMemory;
   readonly metadata: () => MetadataImage;
   /** The accepted losses of this partition. */
   readonly gaps: () => readonly Gap[];
@@ -113,6 +118,10 @@ export class TransactionPartition {
     return this.options.log.partition;
   }
 
+  get chargedBytes(): number {
+    return this.image.size * COSTS.transactionalId + this.image.liveBytes * COSTS.recordByte;
+  }
+
   rewriteLog(): void {
     this.#writer.rewrite.require();
   }
@@ -148,7 +157,8 @@ export class TransactionPartition {
           return { ...decision, error: 0 };
         case 'write': {
           const { next, error, producerId, producerEpoch } = decision;
-          if (known.transaction === null && this.#isFull()) return failed(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code);
+          if (known.transaction === null && this.#isFull(transactionalId))
+            return failed(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code);
           const refused = await this.#writeAll([transactionalId], next, decision.records);
           if (refused !== 0 || error !== 0) return failed(refused === 0 ? error : refused);
           return { error: 0, producerId, producerEpoch };
@@ -204,9 +214,12 @@ export class TransactionPartition {
     return next.kind === 'write' || next.kind === 'needs-producer-id' ? next : decide(known);
   }
 
-  #isFull(): boolean {
-    const { settings, sink } = this.options;
-    if (this.image.size < settings.partitionIdsMax) return false;
+  #isFull(transactionalId: string): boolean {
+    const { settings, sink, memory } = this.options;
+    const bytes = COSTS.transactionalId + (NEW_RECORD_BYTES + transactionalId.length) * COSTS.recordByte;
+    // Existing queues need the ids of the nodes' pools, which clients cannot multiply.
+    if (this.image.size < settings.partitionIdsMax)
+      return !isPooledId(transactionalId) && !memory.admits(transactionalId, bytes, 'new');
     const { partition } = this;
     const ids = this.image.size;
     sink.log('warn', 'transactional id rejected: the partition has reached its limit', { partition, ids });

@@ -79,10 +79,13 @@ export class ProducerState {
   readonly #transactions = new OpenTransactions();
   readonly #aborted = new AbortedIndex();
   readonly #producersMax: number;
+  readonly #onAdded: ((producers: number) => void) | undefined;
   /** If the map has this producer, it is the last one. */
   #newest = -1;
 
-  constructor(producersMax = PRODUCERS_MAX) {
+  /** `onAdded` may call {@link shrinkTo}. */
+  constructor(producersMax = PRODUCERS_MAX, onAdded?: (producers: number) => void) {
+    this.#onAdded = onAdded;
     this.#producersMax = producersMax;
   }
 
@@ -240,11 +243,26 @@ export class ProducerState {
   #put(producerId: number, producer: SeenProducer): void {
     // An imported producer never writes here, so only its open transaction matters.
     if (producer.openFrom === null && isImportedProducer(producerId)) return void this.#producers.delete(producerId);
+    const { size } = this.#producers;
     // Delete first: the map then runs from the producer that wrote longest ago to the newest.
     if (producerId !== this.#newest) this.#producers.delete(producerId);
     this.#newest = producerId;
     this.#producers.set(producerId, producer);
     if (this.#producers.size > this.#producersMax) this.#forgetOldest();
+    if (this.#producers.size > size) this.#onAdded?.(1);
+  }
+
+  /** Forgets the least recent producers until `size` are left, but none with an open transaction. Counts those that are `isRecent`. */
+  shrinkTo(size: number, isRecent: (seenAt: number, lastTimestamp: number) => boolean): number {
+    let recent = 0;
+    for (const [producerId, { openFrom, seenAt, lastTimestamp }] of this.#producers) {
+      // The producer that is writing stays, however many transactions are open.
+      if (this.#producers.size <= size || producerId === this.#newest) break;
+      if (openFrom !== null) continue;
+      this.#producers.delete(producerId);
+      if (isRecent(seenAt, lastTimestamp)) recent += 1;
+    }
+    return recent;
   }
 
   /** Who wrote longest ago and has no transaction open; nobody when the first ones all have. */
@@ -327,6 +345,7 @@ export class ProducerState {
     for (const [id, from] of open.sort(([, a], [, b]) => a - b)) this.#transactions.begin(id, from);
     this.#transactions.restoreEnded(saved.ended ?? []);
     this.#aborted.replace(saved.aborted);
+    this.#onAdded?.(this.#producers.size);
   }
 
   /** For requests, status and comparison in tests; ascending by producer id. */

@@ -21,9 +21,11 @@ import type { LogSink } from '../../platform/ports/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
 import { ProducerExpiry } from './producer-expiry.ts';
 import type { ExpiryOptions, SavedExpiry } from './producer-expiry.ts';
+import type { ProducerHolder, ProducerMemory } from './producer-memory.ts';
 import { hasPosition, isAnyRepaired, positionAt, ProducerReplay, STATE_NAME } from './producer-replay.ts';
 import type { ProducerPeers } from './producer-replay.ts';
 import { ProducerState } from './producer-state.ts';
+import { RETRY_PERIOD_MS } from './producer-window.ts';
 
 /** Bytes of log after which the state is saved again: bounds what a restart has to read. */
 const SAVE_EVERY_BYTES = 64 << 20;
@@ -32,12 +34,14 @@ const SAVE_OUTCOMES_EVERY_MS = 60_000;
 export interface TrackerOptions extends ExpiryOptions {
   readonly peers: () => ProducerPeers | null;
   readonly sink: LogSink;
+  readonly topic: string;
+  readonly memory: ProducerMemory | undefined;
   /** A rebuild that took its time covers the log, or is blocked. */
   readonly onProgress: () => void;
 }
 
 export class ProducerTracker {
-  readonly state = new ProducerState();
+  readonly state = new ProducerState(undefined, (added) => this.#options.memory?.onAdded(this.#holder, added));
   readonly #options: TrackerOptions;
   #replay: ProducerReplay | null = null;
   #blockedBy: string | null = null;
@@ -55,10 +59,14 @@ export class ProducerTracker {
   #unsavedOutcomesEnd: Offset | null = null;
   #outcomesSavedAt = -Infinity;
   readonly #expiry: ProducerExpiry;
+  readonly #holder: ProducerHolder;
+  /** When the last replay ended. Producers that were seen until then may have written much earlier. */
+  #replayedAt = -Infinity;
 
   constructor(options: TrackerOptions) {
     this.#options = options;
     this.#expiry = new ProducerExpiry(this.state, options);
+    this.#holder = { topic: options.topic, size: () => this.state.size, shrinkTo: (size) => this.#shrinkTo(size) };
   }
 
   /** See `ProducerExpiry.expiredEnd`. Valid while the state covers the log. */
@@ -211,11 +219,20 @@ export class ProducerTracker {
 
   /** Nobody writes here any more: those who wait are called, to be told so by their partition. */
   close(): void {
+    this.#options.memory?.remove(this.#holder);
     this.#become('failed');
   }
 
   checkExpiry(): void {
     if (this.covers) this.#expiry.check();
+  }
+
+  #shrinkTo(size: number): number {
+    const [now, wallNow] = [this.#options.now(), this.#options.wallNow()];
+    return this.state.shrinkTo(size, (seenAt, lastTimestamp) => {
+      const isReplayed = !this.covers || seenAt <= this.#replayedAt;
+      return (isReplayed ? wallNow - lastTimestamp : now - seenAt) < RETRY_PERIOD_MS;
+    });
   }
 
   async #run(replay: ProducerReplay): Promise<void> {
@@ -240,6 +257,7 @@ export class ProducerTracker {
   }
 
   #onCovered(expiry: SavedExpiry): void {
+    this.#replayedAt = this.#options.now();
     this.state.transactions.settle(offset(Math.max(this.#options.highWatermark(), this.#decidedEnd)));
     this.#expiry.resume(expiry);
     if (this.#isStartUnsaved) this.#saveStart(this.#options.replica().log.logStart);

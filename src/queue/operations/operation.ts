@@ -1,4 +1,5 @@
 /** The form of a queue operation. `run.ts` applies its fields in the order in which they are declared here. */
+import type { StateMemory } from '../../cluster/memory/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { QueueHoles } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
@@ -12,6 +13,7 @@ export interface OperationContext
   readonly dataDirectory: string;
   readonly traceBytesMax?: number | undefined;
   readonly image: () => MetadataImage;
+  readonly memory: StateMemory;
   readonly engine: QueueEngine;
   readonly holes: Pick<QueueHoles, 'beforeErasure'>;
   readonly queues: NodeQueues;

@@ -31,16 +31,16 @@ it('limits the cluster by its smallest node of known size', () => {
   const image = (...sizes) => ({
     brokers: new Map(sizes.map((size, node) => [node, { settings: { stateBytes: size } }])),
   });
-  expect(clusterLimit(image(2000, undefined, 1000), 'producers')).toBe(100);
-  expect(clusterLimit(image(undefined), 'producers')).toBe(Infinity);
+  expect(clusterLimit(image(4000, undefined, 2000), 'routing')).toBe(100);
+  expect(clusterLimit(image(undefined), 'routing')).toBe(Infinity);
 });
 
 it('names what has grown from 80% of a limit', () => {
-  const memory = new StateMemory(1000);
+  const memory = new StateMemory(2000);
   const names = ['billing', 'web', ...Array.from({ length: 20 }, (_, index) => `app-${100 + index}`)];
   let bytes = 79;
-  memory.report('producers', { bytes: () => bytes, describe: () => describeNames(names.length, 'ids', names) });
-  expect(memory.usage()).toEqual([{ kind: 'producers', bytes: 79, limitBytes: 100, grown: null }]);
+  memory.report('routing', { bytes: () => bytes, describe: () => describeNames(names.length, 'ids', names) });
+  expect(memory.usage()).toEqual([{ kind: 'routing', bytes: 79, limitBytes: 100, grown: null }]);
   bytes = 80;
   expect(memory.usage()[0].grown).toBe('22 ids, most named "app-*"');
   expect(describeNames(3, 'ids', ['a', 'b', 'c'])).toBe('3 ids');

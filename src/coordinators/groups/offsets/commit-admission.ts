@@ -14,6 +14,7 @@ import { ERROR_CODES } from '../../../kafka-wire/index.ts';
 import type { OwnedPartitions } from '../consumer/assignment.ts';
 import type { ConsumerGroup, ConsumerMember } from '../consumer/consumer-group-state.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
+import { GROUP_COST } from '../group-costs.ts';
 import { admitCommit } from '../classic/group.ts';
 
 export interface CommitCredentials {
@@ -51,6 +52,8 @@ export function admitOffsets(partition: CoordinatorPartition, credentials: Commi
     const missing = version >= EPOCH_VERSION && !transactional;
     return refusedWith((missing ? ERROR_CODES.GROUP_ID_NOT_FOUND : ERROR_CODES.ILLEGAL_GENERATION).code);
   }
+  if (known === null && !partition.options.memory.admits(groupId, GROUP_COST, 'new'))
+    return refusedWith(ERROR_CODES.INVALID_COMMIT_OFFSET_SIZE.code);
   const group = known ?? partition.groupForced(groupId);
   if (group === null) return refusedWith(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code);
   // Old versions of TxnOffsetCommit name no member.

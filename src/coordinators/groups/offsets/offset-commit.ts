@@ -1,8 +1,8 @@
 /**
  * OffsetCommit: from request to response, all versions; and the parts of it that TxnOffsetCommit shares.
  *
- * One request is one batch in the log: all of its partitions that are well-formed, or none. One that a later commit has overtaken
- * succeeds without being stored (commit-arrivals.ts).
+ * One request is one batch in the log: all of its partitions that are well-formed and have memory, or none. One that a later commit
+ * has overtaken succeeds without being stored (commit-arrivals.ts).
  *
  * A request with more than 1 MiB of metadata in total is stored, where Kafka returns UNKNOWN_SERVER_ERROR.
  */
@@ -17,9 +17,11 @@ import { offsetRecord } from '../coordinator-record.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
 import type { GroupCoordinator, GroupRequestContext } from '../group-coordinator.ts';
 import { isRocketMqOffset, ROCKETMQ_MARK } from './offset-expiry.ts';
+import { offsetsWithoutMemory } from './offset-growth.ts';
 
 /** Versions that name topics by id. */
 const TOPIC_ID_VERSION = 10;
+const NO_MEMORY = ERROR_CODES.INVALID_COMMIT_OFFSET_SIZE.code;
 
 type CommitTopic = OffsetCommitRequest['topics'][number];
 type CommitPartition = CommitTopic['partitions'][number];
@@ -44,6 +46,7 @@ export function partitionError(
 interface OffsetRecord {
   readonly topic: string;
   readonly index: number;
+  readonly metadata: string;
   readonly record: KeyValueRecord;
 }
 
@@ -79,7 +82,7 @@ function commitRecords(
       };
       const record = offsetRecord(codec, request.groupId, resolved.name, asked.partitionIndex, value);
       const [name, index] = [resolved.name, asked.partitionIndex];
-      records.set(arrivalKey(request.groupId, name, index), { topic: name, index, record });
+      records.set(arrivalKey(request.groupId, name, index), { topic: name, index, metadata: value.metadata, record });
     }
   }
   return records;
@@ -141,7 +144,10 @@ function memberError(
   return 0;
 }
 
-/** Appends the offsets that the member may commit. Makes a group that only stores offsets. */
+/**
+ * Appends the offsets that the member may commit. Makes a group that only stores offsets.
+ * Offsets that lack memory fail the request, unless there is an `onNoMemory`: they are then reported to it and left out.
+ */
 export function appendOffsets(
   coordinator: GroupCoordinator,
   partition: CoordinatorPartition,
@@ -149,16 +155,23 @@ export function appendOffsets(
   version: number,
   transaction: BatchTransaction | null,
   receivedAt: number = partition.options.clock.now(),
+  onNoMemory?: (key: string) => void,
 ): Promise<number> {
   const { groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId: instanceId } = request;
   const transactional = transaction !== null;
   const byId = !transactional && version >= TOPIC_ID_VERSION;
+  const age = (partition.group(groupId) ?? partition.consumers.group(groupId)) === null ? 'new' : 'existing';
   const admission = admitOffsets(partition, { groupId, generation, memberId, instanceId, version, transactional });
-  const error = memberError(coordinator, admission, request, byId);
+  let error = memberError(coordinator, admission, request, byId);
   const group = partition.group(groupId);
   const offsets = error === 0 ? commitRecords(coordinator, partition, request, byId) : null;
+  for (const key of offsets === null ? [] : offsetsWithoutMemory(partition, groupId, offsets, age)) {
+    offsets?.delete(key);
+    if (onNoMemory === undefined) error = NO_MEMORY;
+    else onNoMemory(key);
+  }
   const settled =
-    offsets === null || offsets.size === 0
+    error !== 0 || offsets === null || offsets.size === 0
       ? Promise.resolve(error)
       : store(partition, groupId, offsets, transaction, receivedAt);
   // A group that was made for this commit does not outlive its refusal.
@@ -178,16 +191,21 @@ export async function offsetCommit(
   const errors = request.topics.map((topic) =>
     topic.partitions.map((asked) => partitionError(coordinator, topic, asked, byId)),
   );
+  const leftOut = new Set<string>();
+  const isLeftOut = ({ name, topicId }: CommitTopic, index: number): boolean =>
+    leftOut.has(arrivalKey(request.groupId, coordinator.resolveTopic(name, topicId, byId)?.name ?? name, index));
   const groupError =
     found.kind === 'refused'
       ? found.error
-      : await appendOffsets(coordinator, found.partition, request, context.version, null, context.receivedAt);
+      : await appendOffsets(coordinator, found.partition, request, context.version, null, context.receivedAt, (key) =>
+          leftOut.add(key),
+        );
   return {
     topics: request.topics.map((topic, at) => ({
       name: topic.name,
       topicId: topic.topicId,
       partitions: topic.partitions.map(({ partitionIndex }, index) => {
-        const own = errors[at]?.[index] ?? 0;
+        const own = leftOut.size > 0 && isLeftOut(topic, partitionIndex) ? NO_MEMORY : (errors[at]?.[index] ?? 0);
         return { partitionIndex, errorCode: own !== 0 ? own : groupError };
       }),
     })),

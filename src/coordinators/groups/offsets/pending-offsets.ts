@@ -11,6 +11,7 @@
  */
 import type { Offset } from '../../../../raft/index.ts';
 import type { CommittedOffset } from '../coordinator-record.ts';
+import { offsetCost, topicCost } from '../group-costs.ts';
 
 export interface PendingOffset {
   readonly group: string;
@@ -36,6 +37,11 @@ export class PendingOffsets {
   readonly #producers = new Map<number, Map<string, PendingOffset>>();
   /** Group → place → transactions that hold it. */
   readonly #groups = new Map<string, Map<string, number>>();
+  #chargedBytes = 0;
+
+  get chargedBytes(): number {
+    return this.#chargedBytes;
+  }
 
   /** Whether anything is pending. */
   get any(): boolean {
@@ -69,7 +75,9 @@ export class PendingOffsets {
   add(producerId: number, offset: PendingOffset): void {
     const offsets = this.#producers.get(producerId) ?? new Map<string, PendingOffset>();
     this.#producers.set(producerId, offsets);
-    if (!offsets.has(nameOf(offset))) this.#count(offset, 1);
+    const former = offsets.get(nameOf(offset));
+    this.#count(offset, 1);
+    if (former !== undefined) this.#count(former, -1);
     offsets.set(nameOf(offset), offset);
   }
 
@@ -94,6 +102,8 @@ export class PendingOffsets {
   }
 
   #count(offset: PendingOffset, change: number): void {
+    // Each has its own copy of the names.
+    this.#chargedBytes += change * (offsetCost(offset.value.metadata) + topicCost(offset.group, offset.topic));
     const places = this.#groups.get(offset.group) ?? new Map<string, number>();
     const left = (places.get(placeOf(offset)) ?? 0) + change;
     if (left === 0) places.delete(placeOf(offset));

@@ -35,8 +35,9 @@ export function findOrReserveShareGroup(
   groupId: string,
 ): FoundShareGroup<ShareGroup | null> | Failure {
   const found = findId(coordinator, groupId);
-  if ('errorCode' in found || found.group !== null || found.partition.hasRoom()) return found;
-  return failure('COORDINATOR_NOT_AVAILABLE', 'The coordinator has reached its group limit.');
+  if ('errorCode' in found || found.group !== null) return found;
+  const refusal = found.partition.refuseNewGroup(groupId);
+  return refusal === null ? found : failure('COORDINATOR_NOT_AVAILABLE', refusal);
 }
 
 function findId(coordinator: GroupCoordinator, groupId: string): FoundShareGroup<ShareGroup | null> | Failure {

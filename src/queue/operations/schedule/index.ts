@@ -17,6 +17,7 @@ import type { LeaderCall, PartitionRef, QueueError, Result } from '../../service
 import type { Call, Operation, OperationContext } from '../operation.ts';
 import { RelayTarget } from './relay-target.ts';
 import type { RelayCall } from './run-relay.ts';
+import { ScheduleMemory } from './schedule-memory.ts';
 import { Scheduler } from './scheduler.ts';
 
 /** `missed` comes from the wire. */
@@ -52,6 +53,7 @@ function refuseMessage({ value, headers }: ScheduleMessage, now: number): QueueE
 export class NodeSchedules {
   readonly #context: OperationContext;
   readonly #schedulers = new Map<QueueLeader, Scheduler>();
+  readonly #memory: ScheduleMemory;
   readonly #relay: RelayCall;
   readonly #set: LeaderCall<ScheduleDefinition, ScheduleStatus>;
   readonly #delete: LeaderCall<string, boolean>;
@@ -59,10 +61,14 @@ export class NodeSchedules {
 
   constructor(context: OperationContext) {
     this.#context = context;
+    this.#memory = new ScheduleMemory(context.image, () =>
+      [...this.#schedulers.values()].filter(({ leader }) => !leader.closed).map(({ held }) => held),
+    );
+    context.memory.report('schedules', this.#memory);
     const isUnused = (leader: QueueLeader): boolean => leader.notes.size === 0 && !this.#schedulers.has(leader);
     const target = new RelayTarget(context.clock);
     this.#relay = this.#define('schedule-relay', (leader, request) => target.serve(leader, request));
-    this.#set = this.#define('schedule-set', (leader, definition) => this.#of(leader).set(definition));
+    this.#set = this.#define('schedule-set', (leader, definition) => this.#of(leader).set(definition, this.#memory));
     this.#delete = this.#define('schedule-delete', (leader, name) => this.#of(leader).delete(name));
     this.#list = this.#define('schedule-list', async (leader, withMessages) =>
       isUnused(leader) ? ok([]) : this.#of(leader).list(withMessages),

@@ -23,6 +23,7 @@ import { intervalTimetable, nextRun } from './next-run.ts';
 import type { NextRun } from './next-run.ts';
 import { RunRelay } from './run-relay.ts';
 import type { RelayCall } from './run-relay.ts';
+import type { QueueSchedules, ScheduleMemory } from './schedule-memory.ts';
 import { decodeSchedule, encodeSchedule } from './stored-schedule.ts';
 import type { StoredSchedule } from './stored-schedule.ts';
 import { ambiguousZone } from './zone-abbreviations.ts';
@@ -101,6 +102,11 @@ export class Scheduler {
     return { schedules: this.#entries.size, blocked };
   }
 
+  get held(): QueueSchedules {
+    const names = [...this.#entries.keys()];
+    return { topicId: this.leader.partition.id.topicId, names, storedBytes: this.#storedBytes(names) };
+  }
+
   /** One sentence for each schedule whose time zone may not be the one that its author meant. */
   ambiguousZones(): readonly string[] {
     return [...this.#entries.values()].flatMap(({ schedule: { name, timeZone } }) => {
@@ -120,7 +126,7 @@ export class Scheduler {
   }
 
   /** A definition with the same timing keeps its place, so an application may set its schedules at every start. */
-  set(definition: ScheduleDefinition): Promise<Result<ScheduleStatus>> {
+  set(definition: ScheduleDefinition, memory: ScheduleMemory): Promise<Result<ScheduleStatus>> {
     return this.#inTurn(async () => {
       const { name } = definition;
       const now = this.#now();
@@ -137,7 +143,8 @@ export class Scheduler {
       const timetable = await this.#compile(schedule);
       if ('kind' in timetable) return timetable;
       if (timetable.next(now) === null) return queueError('invalid', `cron: "${schedule.cron}" never matches`);
-      const refusal = this.#refuseSize(schedule, note);
+      const refusal =
+        this.#refuseSize(schedule, note) ?? (before === undefined ? memory.refuseNew(storedBytes(name, note)) : null);
       if (refusal !== null) return refusal;
       this.leader.putNote(SCHEDULE_NOTE + name, note);
       if (!(await this.leader.commit())) return LEADERSHIP_LOST;
@@ -184,20 +191,21 @@ export class Scheduler {
   }
 
   #refuseSize(schedule: StoredSchedule, note: Uint8Array): QueueError | null {
-    const { partition, notes } = this.leader;
+    const { partition } = this.leader;
     const { topic } = partition.id;
     const [bytes, bytesMax] = [runBatch(schedule, this.#now(), this.#now()).length, bytesMaxOf(partition.settings)];
     if (bytes > bytesMax)
       return queueError('too-large', `a run of ${bytes} bytes exceeds max.message.bytes (${bytesMax}) of ${topic}`);
     const others = [...this.#entries.keys()].filter((name) => name !== schedule.name);
-    const total = others.reduce(
-      (sum, name) => sum + storedBytes(name, notes.get(SCHEDULE_NOTE + name)),
-      storedBytes(schedule.name, note),
-    );
+    const total = this.#storedBytes(others) + storedBytes(schedule.name, note);
     const { schedules, totalBytes } = SCHEDULE_LIMITS;
     return others.length < schedules && total <= totalBytes
       ? null
       : queueError('full', `${topic} can have ${schedules} schedules of ${totalBytes} bytes in total: delete some`);
+  }
+
+  #storedBytes(names: readonly string[]): number {
+    return names.reduce((sum, name) => sum + storedBytes(name, this.leader.notes.get(SCHEDULE_NOTE + name)), 0);
   }
 
   #add(schedule: StoredSchedule, timetable: Timetable | null): Entry {

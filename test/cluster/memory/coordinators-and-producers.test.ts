@@ -1,0 +1,161 @@
+/** Clients leak groups, transactional ids and producers on nodes with small heaps, and a node fails. */
+import { expect, it } from 'vitest';
+import { SimCluster } from '../../../chaos/cluster/index.ts';
+import { RawLink } from '../../../chaos/workload/raw-link.ts';
+import { AdminClient } from '../../../src/client/index.ts';
+import { coordinatorPartition, errorCode, WireCodec } from '../../../src/kafka-wire/index.ts';
+import { batch, produceBody, send, times } from '../../security/raw-clients.ts';
+
+const PARTITIONS = 12;
+const NO_MEMORY = errorCode('INVALID_COMMIT_OFFSET_SIZE');
+const NOT_AVAILABLE = errorCode('COORDINATOR_NOT_AVAILABLE');
+
+/** Each node has 8 MiB of state memory. */
+async function open() {
+  const settings = [`offsets.topic.num.partitions=${PARTITIONS}`, `transaction.state.log.num.partitions=${PARTITIONS}`];
+  const cluster = new SimCluster({ seed: 1, nodes: 3, settings });
+  for (const node of cluster.numbers()) cluster.machine(node).oldSpaceBytes = 40 << 20;
+  await cluster.startAll();
+  const admin = new AdminClient(cluster.client('admin'));
+  await cluster.wait(admin.createTopic({ name: 't', partitions: 20, replicationFactor: 3, configs: {} }));
+  const [ports, codec] = [cluster.clientPorts(), new WireCodec()];
+  const links = await cluster.wait(
+    Promise.all(
+      cluster.numbers().map((node) => RawLink.open(ports, { host: `node${node}`, port: 9092 }, 'app', codec)),
+    ),
+  );
+  const call = (node, api, version, body) => cluster.wait(send(links[node - 1], api, version, body));
+  for (const keyType of [0, 1]) await call(1, 'findCoordinator', 1, { key: 'any', keyType });
+  await cluster.run(2000);
+  const leaderOf = (topic, id) => cluster.leader(topic, coordinatorPartition(id, PARTITIONS));
+  const ask = (id, api, version, body) => call(leaderOf('__consumer_offsets', id), api, version, body);
+  const usage = (kind) => cluster.nodes().map(({ node }) => node.memory.usage().find((each) => each.kind === kind));
+  return {
+    cluster,
+    call,
+    ask,
+    usage,
+    /** Even a node that came to lead everything would stay within its share. */
+    expectOneNodeHoldsAll(kind) {
+      const total = usage(kind).reduce((sum, { bytes }) => sum + bytes, 0);
+      expect(total).toBeLessThanOrEqual(cluster.nodes()[0].node.memory.limit(kind));
+      return total;
+    },
+    async commit(groupId, indexes, committedMetadata = '') {
+      const partitions = indexes.map((partitionIndex) => ({ partitionIndex, committedOffset: 0, committedMetadata }));
+      const body = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: 't', partitions }] };
+      return (await ask(groupId, 'offsetCommit', 7, body)).topics[0].partitions.map((each) => each.errorCode);
+    },
+    init: (transactionalId) =>
+      call(leaderOf('__transaction_state', transactionalId), 'initProducerId', 1, {
+        transactionalId,
+        transactionTimeoutMs: 600_000,
+      }),
+    async failOver() {
+      cluster.kill(3);
+      await cluster.run(15_000);
+    },
+  };
+}
+
+const joinBody = (groupId) => ({
+  groupId,
+  sessionTimeoutMs: 10_000,
+  rebalanceTimeoutMs: 100,
+  memberId: '',
+  protocolType: 'test',
+  protocols: [{ name: 'p', metadata: Buffer.alloc(1) }],
+});
+
+it('refuses only the growth of groups, and loses none in a failover', async () => {
+  const { cluster, ask, commit, usage, expectOneNodeHoldsAll, failOver } = await open();
+  const all = times(20, (index) => index);
+  // Larger than a twelfth of the limit.
+  expect(await commit('large', all, 'x'.repeat(4000))).toEqual(all.map(() => 0));
+  expect(await commit('app', [0])).toEqual([0]);
+  const stored = [];
+  for (const metadata of ['x'.repeat(4000), ''])
+    for (const id of times(150, (index) => `leak-${metadata.length}-${index}`))
+      if ((await commit(id, [0], metadata))[0] === 0) stored.push(id);
+  const total = expectOneNodeHoldsAll('groups');
+  expect(usage('groups').map(({ grown }) => grown)).toEqual(Array(3).fill(expect.stringMatching(/most named "leak-/)));
+
+  expect(await commit('new', [0])).toEqual([NO_MEMORY]);
+  const beat = { memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] };
+  const consumerBeat = { ...beat, groupId: 'new', rebalanceTimeoutMs: 1000, topicPartitions: [] };
+  const refusal = { errorCode: NOT_AVAILABLE, errorMessage: expect.stringMatching(/^no memory for more groups/) };
+  const neighbour = stored.find(
+    (id) => coordinatorPartition(id, PARTITIONS) === coordinatorPartition('new', PARTITIONS),
+  );
+  // An existing group grows into the reserve, which takes its node past the limit for new groups.
+  expect(await commit(neighbour, [1, 2], 'x'.repeat(4000))).toEqual([0, 0]);
+  expect((await ask('new', 'joinGroup', 3, joinBody('new'))).errorCode).toBe(NOT_AVAILABLE);
+  expect(await ask('new', 'consumerGroupHeartbeat', 1, consumerBeat)).toMatchObject(refusal);
+  expect(await ask('new', 'shareGroupHeartbeat', 1, { ...beat, groupId: 'new' })).toMatchObject(refusal);
+
+  // The reserve ends too, but only for the offsets that grow.
+  expect(await commit('app', [0], 'x'.repeat(4000))).toEqual([0]);
+  expect(await commit('app', all, 'x'.repeat(4000))).toEqual(all.map((index) => (index === 0 ? 0 : NO_MEMORY)));
+
+  const before = expectOneNodeHoldsAll('groups');
+  await failOver();
+  expect(expectOneNodeHoldsAll('groups')).toBe(before);
+  expect(before).toBeGreaterThan(total);
+  expect(await commit('large', all, 'y'.repeat(4000))).toEqual(all.map(() => 0));
+  expect((await ask('app', 'joinGroup', 3, joinBody('app'))).errorCode).toBe(0);
+
+  await cluster.run(15_000);
+  for (const id of [...stored, 'large', 'app'])
+    expect((await ask(id, 'deleteGroups', 2, { groupsNames: [id] })).results[0].errorCode).toBe(0);
+  expect(expectOneNodeHoldsAll('groups')).toBe(0);
+  expect(await commit('new', [0])).toEqual([0]);
+});
+
+it('refuses only new transactional ids, also after a failover', async () => {
+  const { init, usage, expectOneNodeHoldsAll, failOver } = await open();
+  const ids = times(300, (index) => `leak-${index}-`.padEnd(1000, 'x'));
+  const codes = [];
+  for (const id of ids) codes.push((await init(id)).errorCode);
+  expect(new Set(codes)).toEqual(new Set([0, NOT_AVAILABLE]));
+  expect(usage('transactions')[0].grown).toMatch(/transactional ids, most named "leak-/);
+  const before = expectOneNodeHoldsAll('transactions');
+  await failOver();
+  expect(expectOneNodeHoldsAll('transactions')).toBe(before);
+  for (const id of ids.slice(0, 20)) expect(await init(id)).toMatchObject({ errorCode: 0, producerEpoch: 1 });
+  expect((await init(ids.at(-1))).errorCode).toBe(NOT_AVAILABLE);
+});
+
+it('forgets leaked producers on every replica, and keeps those of a quiet partition', async () => {
+  const { cluster, call, usage, failOver } = await open();
+  async function produce(id, indexes) {
+    const records = batch(1, { producer: { id, epoch: 0, baseSequence: 0 } });
+    const results = [];
+    for (const node of new Set(indexes.map((index) => cluster.leader('t', index)))) {
+      const partitionData = indexes
+        .filter((index) => cluster.leader('t', index) === node)
+        .map((index) => ({ index, records }));
+      const { responses } = await call(node, 'produce', 9, {
+        ...produceBody(records),
+        topicData: [{ name: 't', partitionData }],
+      });
+      results.push(...responses[0].partitionResponses);
+    }
+    expect(results.map((each) => each.errorCode)).toEqual(indexes.map(() => 0));
+    return results[0].baseOffset;
+  }
+  const expectFull = () => {
+    for (const { bytes, limitBytes } of usage('producers'))
+      expect(bytes / limitBytes).toSatisfy((used) => used > 0.9 && used <= 1);
+  };
+  const busy = times(19, (index) => index + 1);
+  await produce(0, [0]);
+  for (let id = 1; id <= 90; id += 1) await produce(id, busy);
+  expectFull();
+  await failOver();
+  expect([await produce(0, [0]), await produce(90, [1])]).toEqual([0, 89]);
+  cluster.startDead();
+  await cluster.untilReady();
+  await cluster.run(5000);
+  expect(usage('producers')).toHaveLength(3);
+  expectFull();
+});
