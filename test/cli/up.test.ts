@@ -7,6 +7,7 @@ import { missingMajority } from '../../src/cli/commands/local-nodes.ts';
 import { upDetached } from '../../src/cli/commands/local.ts';
 import { up, upLine, upTable } from '../../src/cli/commands/up.ts';
 import { CliError, fileRefusal } from '../../src/cli/exit-code.ts';
+import { FLOOR_LEVEL } from '../../src/platform/feature-level/index.ts';
 import { startedProcess } from '../../src/platform/runtime/index.ts';
 import { prepareDataDirectory, readStoppedCluster, writeLocalCluster } from '../../src/cli/local-cluster.ts';
 import { withAddedNode } from '../../src/cli/up/added-node.ts';
@@ -39,6 +40,19 @@ describe('workers', () => {
     const before = plan({ nodes: 1, basePort: 0, freePorts: [12_001, 12_002, 12_003] });
     expect(() => plan({ settings: ['workers=2'] }, before)).toThrow('port 12002 would be used twice');
     expect(() => plan({ settings: ['workers=auto'] })).toThrow('a whole number from 1 to 16');
+  });
+});
+
+describe('feature.level.initial below the floor', () => {
+  it('is forgotten if the directory remembers it, because no option removes a setting', () => {
+    const remembering = (level: number) => ({ ...plan(), settings: [`feature.level.initial=${level}`, 'flush=os'] });
+    expect(plan({}, remembering(FLOOR_LEVEL - 1)).settings).toEqual(['flush=os']);
+    expect(plan({}, remembering(FLOOR_LEVEL)).settings).toEqual(remembering(FLOOR_LEVEL).settings);
+  });
+
+  it('is refused if it is given', () => {
+    const settings = [`feature.level.initial=${FLOOR_LEVEL - 1}`];
+    expect(() => plan({ settings }, plan())).toThrow('feature.level.initial');
   });
 });
 

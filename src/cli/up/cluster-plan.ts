@@ -16,6 +16,7 @@ import {
   readSettings,
 } from '../../config/index.ts';
 import type { NodeConfig, ProtocolName } from '../../config/index.ts';
+import { FLOOR_LEVEL } from '../../platform/feature-level/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { addressOf } from '../local-cluster.ts';
 import type { LocalCluster, LocalNode } from '../local-cluster.ts';
@@ -61,6 +62,11 @@ function keyOf(setting: string): string {
   return setting.split('=', 1)[0] ?? '';
 }
 
+/** Nodes refuse it, and it has had no effect since the cluster was created. */
+function isLevelBelowFloor(setting: string): boolean {
+  return Number(settingValue([setting], 'feature.level.initial') ?? FLOOR_LEVEL) < FLOOR_LEVEL;
+}
+
 /** Settings of `before` that `after` does not name, then those. */
 function mergedSettings(before: readonly string[], after: readonly string[]): readonly string[] {
   const own = after.find((setting) => OWN_SETTINGS.includes(keyOf(setting)));
@@ -71,7 +77,7 @@ function mergedSettings(before: readonly string[], after: readonly string[]): re
       'use --base-port and --data',
     );
   const replaced = new Set(after.map(keyOf));
-  return [...before.filter((setting) => !replaced.has(keyOf(setting))), ...after];
+  return [...before.filter((setting) => !replaced.has(keyOf(setting)) && !isLevelBelowFloor(setting)), ...after];
 }
 
 export function settingValue(settings: readonly string[], key: string): string | null {
