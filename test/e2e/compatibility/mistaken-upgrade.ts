@@ -59,7 +59,7 @@ await withMixedCluster(async (cluster) => {
   // Only node 3 can be the controller, and it needs the votes of the others.
   await restart(cluster, 1, CURRENT_BUILD);
   await until('the older node is the controller', TIMEOUT_MS, async () => {
-    const { code } = await cluster.cli(release, 'config set cluster auto.leader.rebalance.enable=false');
+    const { code } = await cluster.cli(release, `topic alter ${TOPIC} --config retention.ms=-1`);
     return code === 0;
   });
   for (const id of [1, 2]) await restart(cluster, id, release);
