@@ -41,7 +41,6 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     directory: logDirectory(node),
     quorum: quorumSource(node),
     controller: () => usableController(node.image(), node.metadataLeader, config.node),
-    controllerLevels: () => (node.metadataLeader === null ? null : node.versions.softwareOf(node.metadataLeader)),
     untilApplied: (applied, timeoutMs) => node.untilApplied(applied, timeoutMs),
   });
 }

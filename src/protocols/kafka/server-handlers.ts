@@ -9,7 +9,6 @@ import type { NodeConfig } from '../../config/index.ts';
 import type { Coordinators } from '../../coordinators/index.ts';
 import type { NodeBackups } from '../../partition/index.ts';
 import type { MirrorService } from '../../mirror/index.ts';
-import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { NodeOperations } from '../../queue/operations/index.ts';
 import type { NodeHalfMessages } from '../../queue/rocketmq/half/index.ts';
@@ -98,7 +97,6 @@ export interface ServedBy {
   readonly directory: LogDirectory;
   readonly quorum: QuorumSource;
   readonly controller: () => NodeId | null;
-  readonly controllerLevels: () => LevelRange | null;
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
 }
 

@@ -3,7 +3,7 @@ import { millis } from '../../../../raft/index.ts';
 import { noAnswer } from '../../../cluster/controller/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
 import type { ErrorName, UpdateFeaturesRequest } from '../../../kafka-wire/index.ts';
-import { describeLevels, FEATURE_NAME, supportsLevel, THIS_SOFTWARE } from '../../../platform/feature-level/index.ts';
+import { FEATURE_NAME, THIS_SOFTWARE } from '../../../platform/feature-level/index.ts';
 import type { LevelRange } from '../../../platform/feature-level/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
@@ -34,8 +34,6 @@ export function featuresAt(level: number): readonly Feature[] {
 
 export interface UpdateFeaturesOptions extends Pick<TopicAdminOptions, 'commands' | 'untilApplied'> {
   readonly broker: Pick<BrokerView, 'image'>;
-  /** The levels that the controller supports; null if unknown. */
-  readonly controllerLevels: () => LevelRange | null;
 }
 
 type Result = ReturnType<typeof resultCode>;
@@ -70,10 +68,6 @@ async function raiseLevel(options: UpdateFeaturesOptions, request: UpdateFeature
   const { featureUpdates, validateOnly, timeoutMs } = request;
   const level = featureUpdates.find(({ feature }) => feature === FEATURE_NAME)?.maxVersionLevel;
   if (level === undefined) return SUCCESS;
-  // A controller of the first release does not know the command and cannot give this reason itself.
-  const supported = options.controllerLevels();
-  if (supported !== null && !supportsLevel(supported, level))
-    return failure('INVALID_UPDATE_VERSION', `the controller supports only ${describeLevels(supported)}`);
   const timeout = millis(Math.max(0, timeoutMs));
   const outcome = await options.commands.submit({ kind: 'raise-feature-level', level, validateOnly }, timeout);
   if (outcome.kind !== 'answer') {
