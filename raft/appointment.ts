@@ -15,7 +15,7 @@
 import { assert } from './assert.ts';
 import type { Assignment } from './input.ts';
 import { startOfTerm } from './log-view.ts';
-import { recordMatch, recordsMatchedTerm } from './matched-term.ts';
+import { recordMatch } from './matched-term.ts';
 import { draftSequence, writeOpenTerm } from './output.ts';
 import { countDepartures } from './rejoin-backoff.ts';
 import { advance, replicatesTo } from './replication.ts';
@@ -32,7 +32,7 @@ function lead(state: CoreState): void {
   const known = startOfTerm(state.log, state.term);
   const termStart = known ?? state.log.end;
   if (known === null) writeOpenTerm(state, { term: state.term, start: termStart });
-  if (recordsMatchedTerm(state)) recordMatch(state, termStart);
+  recordMatch(state, termStart);
   const leader = becomeLeader(state, termStart, draftSequence(state));
   updateProgress(state, leader);
 }

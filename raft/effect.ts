@@ -18,10 +18,7 @@ export interface HardState {
   readonly term: Term;
   /** Null: no vote in this term. Always null in isr groups. */
   readonly votedFor: Voter | null;
-  /**
-   * isr, with `Assignment.recordsMatchedTerm`: the last term in which the log matched its leader's, and the end that it needs to hold
-   * all that earlier terms committed.
-   */
+  /** isr: the last term in which the log matched its leader's, and the end that it needs to hold all that earlier terms committed. */
   readonly matched?: LogPosition;
 }
 

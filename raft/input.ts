@@ -37,8 +37,6 @@ export interface Assignment {
   readonly uncleanTerm: Term | null;
   /** The last term whose leader had restarted and was elected without comparing logs. */
   readonly uncomparedTerm?: Term | undefined;
-  /** Replicas store `HardState.matched`, so that the controller can rank their logs. */
-  readonly recordsMatchedTerm?: boolean;
 }
 
 export type Input =

@@ -14,11 +14,6 @@ import type { LogPosition } from './batch-position.ts';
 import type { Offset } from './ids.ts';
 import type { CoreState, LeaderRole } from './state.ts';
 
-/** A replica that has stored a matched term never stops: an outdated one would rank it too low. */
-export function recordsMatchedTerm({ config, assignment, matched }: CoreState): boolean {
-  return config.policy === 'isr' && (matched !== null || assignment?.recordsMatchedTerm === true);
-}
-
 /** The next persist stores the current term, which starts at `termStart`. */
 export function recordMatch(state: CoreState, termStart: Offset): void {
   state.matched = { term: state.term, end: termStart };
@@ -26,7 +21,7 @@ export function recordMatch(state: CoreState, termStart: Offset): void {
 
 /** Whether a follower must store the current term before it acknowledges `verified`. */
 export function needsMatch(state: CoreState, termStart: Offset, verified: Offset): boolean {
-  return state.matched?.term !== state.term && verified >= termStart && recordsMatchedTerm(state);
+  return state.matched?.term !== state.term && verified >= termStart && state.config.policy === 'isr';
 }
 
 /** A persist writes the hard state first, so a crash could leave the term without the batches or the truncation behind it. */
@@ -38,7 +33,7 @@ export function mayRecordMatch({ durableEnd, output: { draft }, pending }: CoreS
 /** Whether committing up to `end` would break rule 3. A sole replica is never compared with another. */
 export function isBeforeMatch(state: CoreState, leader: LeaderRole, end: Offset): boolean {
   if (leader.openSequence === null && end >= leader.termStart) return false;
-  return recordsMatchedTerm(state) && state.assignment?.replicas.length !== 1;
+  return state.config.policy === 'isr' && state.assignment?.replicas.length !== 1;
 }
 
 /**

@@ -410,7 +410,8 @@ describe('a truncated suffix', () => {
     bench.persist();
     assign(bench, { ...led, version: 3, uncleanTerm: term(4) });
     bench.receive(2, reset(1, 2));
-    const { thenSend } = persistOf(bench.receive(2, { ...probe, progressId: 1 }));
+    // Below the start of the term, the reply does not wait for a matched term.
+    const { thenSend } = persistOf(bench.receive(2, { ...probe, progressId: 1, termStart: offset(9) }));
     expect(thenSend).toMatchObject([{ message: { logStart: 1 } }]);
   });
 

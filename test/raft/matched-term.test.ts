@@ -14,15 +14,14 @@ function appoint(bench, leader, of, changes = {}) {
     isr: [1, 2, 3],
     minInsyncReplicas: 2,
     uncleanTerm: null,
-    recordsMatchedTerm: true,
     ...changes,
   };
   return bench.step({ kind: 'assign', assignment });
 }
 
-function follower(log, changes = {}) {
+function follower(log) {
   const bench = new Bench({ policy: 'isr', voters: null, log });
-  appoint(bench, 2, 3, changes);
+  appoint(bench, 2, 3);
   return bench;
 }
 
@@ -38,10 +37,8 @@ describe('a follower', () => {
     expect([acknowledged(sentOf(effects)), acknowledged(heldOf(effects))]).toEqual([[], [2]]);
   });
 
-  it('stores nothing below the start of the term, or unless the assignment asks for it', () => {
+  it('stores nothing below the start of the term', () => {
     expect(matchedOf(follower([1]).receive(2, append(3, 1, 1, [], START_2)))).toBeUndefined();
-    const released = follower([1, 1], { recordsMatchedTerm: false });
-    expect(persistOf(released.receive(2, append(3, 2, 1, [], START_2))).hardState).toEqual({ term: 3, votedFor: null });
   });
 
   it.each([
@@ -68,11 +65,11 @@ describe('a follower', () => {
     expect([repliesOf(bench.persist()), bench.core.matched]).toEqual([[], null]);
   });
 
-  it('keeps the term through a truncation by a later leader, and goes on storing it', () => {
+  it('keeps the term through a truncation by a later leader', () => {
     const bench = follower([1, 2]);
     bench.receive(2, append(3, 2, 2, [], START_2));
     bench.persist();
-    appoint(bench, 3, 4, { recordsMatchedTerm: false });
+    appoint(bench, 3, 4);
     expect(matchedOf(bench.receive(3, append(4, 1, 1, [], { termStart: offset(1) })))).toEqual({ term: 3, end: 1 });
     expect(matchedOf(bench.persist())).toEqual({ term: 4, end: 1 });
   });

@@ -66,11 +66,7 @@ describe('random schedules', () => {
         fc.integer({ min: 1, max: 3 }),
         schedule,
         (world, nodes, minInsync, actions) => {
-          const recordsMatchedTerm = world % 3 > 0;
-          explore(
-            { policy: 'isr', seed: world, nodes, voters: 0, minInsync, topic: true, recordsMatchedTerm },
-            actions,
-          );
+          explore({ policy: 'isr', seed: world, nodes, voters: 0, minInsync, topic: true }, actions);
         },
       ),
       { numRuns: runs, endOnFailure: false },

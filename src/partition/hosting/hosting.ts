@@ -791,7 +791,6 @@ export function assignmentOf(record: PartitionRecord, image: MetadataImage, minI
     minInsyncReplicas,
     uncleanTerm: record.uncleanTerm,
     uncomparedTerm: record.uncomparedTerm,
-    recordsMatchedTerm: true,
   };
 }
 

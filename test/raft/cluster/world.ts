@@ -30,7 +30,6 @@ export interface Setup {
   /** quorum: the first so many are voters. */
   readonly voters: number;
   readonly minInsync: number;
-  readonly recordsMatchedTerm?: boolean;
   /** quorum: a group without snapshots, whose leader decides where logs begin. */
   readonly topic: boolean;
 }
@@ -123,10 +122,7 @@ export class World {
     const assignment = this.controller.history[next];
     if (assignment === undefined) return;
     this.applied.set(node.id, next + 1);
-    node.input(
-      { kind: 'assign', assignment: { ...assignment, recordsMatchedTerm: this.setup.recordsMatchedTerm } },
-      this.time,
-    );
+    node.input({ kind: 'assign', assignment }, this.time);
     this.collect();
   }
 
@@ -237,8 +233,7 @@ export class World {
     this.checker.sweepLogs();
     if (this.controller === null) return;
     this.checker.sweepMembers(this.controller.keepers);
-    if (this.setup.recordsMatchedTerm === true && this.nodes.size > 1)
-      this.checker.sweepMatchedTerms(this.controller.keepers);
+    if (this.nodes.size > 1) this.checker.sweepMatchedTerms(this.controller.keepers);
   }
 
   /** One per action; `left` and `right` are the nodes that `a` and `b` choose. */
