@@ -11,6 +11,8 @@ import type { Start } from './start-bound.ts';
 import type { AssignedPartition } from './topic-types.ts';
 
 const HEADER = 'flotilla.starts';
+/** A coordinator refuses a join with more than 512 KiB, which must also hold the topics' names. */
+const BYTES_MAX = 128 << 10;
 
 export class StartOffers {
   /** By topic id. */
@@ -57,12 +59,16 @@ export class StartOffers {
     return selected;
   }
 
-  /** Null without offers. */
+  /** Null without offers. Leaves out the topics that do not fit, whose owners then store their own starts. */
   encode(): Uint8Array | null {
-    const lines = [...this.#topics].map(([topicId, { topic, starts }]) => {
+    let room = BYTES_MAX;
+    const lines = [...this.#topics].flatMap(([topicId, { topic, starts }]) => {
       const texts: string[] = [];
       for (const [partition, start] of starts) texts[partition] = formatStart(start);
-      return `${topic} ${topicId} ${texts.join(' ')}`;
+      const line = `${topic} ${topicId} ${texts.join(' ')}`;
+      if (line.length >= room) return [];
+      room -= line.length + 1;
+      return line;
     });
     return lines.length === 0 ? null : Buffer.from([HEADER, ...lines].join('\n'));
   }
