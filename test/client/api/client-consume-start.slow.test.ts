@@ -1,6 +1,6 @@
 /** Once `consume` has resolved, its start is fixed and stored: no record that is sent later is skipped. */
 import { describe, expect, it } from 'vitest';
-import { GroupAdmin, openClient } from '../../../src/client/index.ts';
+import { GroupAdmin, GroupMembership, openClient } from '../../../src/client/index.ts';
 import { byText, startConsumerRig, upTo } from './consumer-rig.ts';
 
 const LATEST = { group: 'g', from: 'latest' };
@@ -131,6 +131,20 @@ it.each([1, 2])('waits for an initial rebalance delay above its timeout, with %i
   await member(LATEST);
   await cluster.pass(40_000);
   await expectSeen('new', 2);
+});
+
+it('resolves during a rolling start of members that store no start', async () => {
+  const { cluster, run, create, sleep } = await start();
+  await create('t', 8);
+  const storeNothing = async (delayMs) => {
+    const kafka = cluster.client();
+    const member = new GroupMembership(kafka, 'g', 't');
+    for (await sleep(delayMs); !kafka.closed; await sleep(100)) if (member.mustRejoin) await member.join();
+  };
+  void Promise.allSettled(upTo(5).map((index) => storeNothing(index * 8000)));
+  await cluster.pass(1000);
+  const client = openClient(cluster.client({ strictTimeouts: true, callTimeoutMs: 30_000 }), ignore);
+  await expect(run(client.consume('t', ignore, LATEST))).resolves.toBeDefined();
 });
 
 it('resolves if its topic is deleted while it joins', async () => {

@@ -22,6 +22,8 @@ const POLL_MS = 100;
 const REJOIN_MS = 3000;
 /** By then, a member that has died is removed. One that still stores nothing is another client, or may not read the topic. */
 const SILENT_MS = SESSION_TIMEOUT_MS + 2000;
+/** An owner that stores starts does so within this time after a rebalance. */
+const LAST_WAIT_MS = 1000;
 /** A node that lags behind may deny that a new topic exists. After this time, a missing topic counts as deleted. */
 const DENIAL_MS = 5000;
 
@@ -47,7 +49,8 @@ export class StoredStart {
   #unstored: readonly AssignedPartition[];
   /** `owed`: `consume` has resolved, and the start is stored at the first join. */
   #phase: 'reading' | 'waiting' | 'owed' | 'over' = 'reading';
-  #hasJoined = false;
+  /** Of the first join. */
+  #joinedAt: number | null = null;
   readonly #calledAt: number;
   /** The timeout counts from here. It leaves out the time in which the coordinator waits for more members. */
   #waitingSince: number;
@@ -67,7 +70,7 @@ export class StoredStart {
   /** What a consumer that ends now must report. */
   get debt(): Error | null {
     const [first] = this.#unstored;
-    if (this.#phase !== 'owed' || this.#hasJoined || first === undefined) return null;
+    if (this.#phase !== 'owed' || this.#joinedAt !== null || first === undefined) return null;
     return new Error(
       `the consumer stopped before it could join group ${this.#context.group} and store its start in ${partitionName(first)}. ` +
         'The next member starts where its own from option says; to skip no message, give it an earlier one',
@@ -116,7 +119,7 @@ export class StoredStart {
     commits: readonly CommittedOffset[],
     own: readonly AssignedPartition[],
   ): void {
-    this.#hasJoined = true;
+    this.#joinedAt ??= this.#context.kafka.ports.clock.now();
     this.#stored = new Set(own.map(keyOf));
     this.#note(topics, commits);
   }
@@ -172,11 +175,14 @@ export class StoredStart {
     const { heartbeatAgeMs, description } = progress;
     const { coordinator, state, members } = description;
     const others = members.map(({ member }) => member).filter((id) => id !== context.memberId());
-    const isPreparing = state === 'PreparingRebalance';
+    const [isPreparing, now] = [state === 'PreparingRebalance', context.kafka.ports.clock.now()];
     const isDelayed = isPreparing && (others.length === 0 || heartbeatAgeMs < 0);
-    if (isDelayed && !this.#hasJoined) this.#waitingSince = context.kafka.ports.clock.now();
+    if (isDelayed && this.#joinedAt === null) this.#waitingSince = now;
     if (isDelayed || others.length === 0) return null;
     const [busyMs, silentMs] = [Math.min(REJOIN_MS, this.#timeoutMs / 2), Math.min(SILENT_MS, this.#timeoutMs * 0.8)];
+    // Members that keep arriving would restart the wait until the call times out, although none of them stores a start.
+    const isLate = now - this.#waitingSince >= this.#timeoutMs * 0.8 && now - (this.#joinedAt ?? now) >= silentMs;
+    if (isLate && state === 'Stable') return { by: 'late', patienceMs: LAST_WAIT_MS };
     return mayRunHandlers && isPreparing
       ? { by: `${coordinator}`, patienceMs: heartbeatAgeMs < busyMs ? busyMs : silentMs }
       : { by: `${coordinator} ${state} ${others.join()}`, patienceMs: silentMs };
