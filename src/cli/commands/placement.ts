@@ -247,7 +247,7 @@ async function unregisterStopped(context: CliContext, nodes: readonly number[]):
 async function nodesMeant(context: CliContext, id: number, options: Options): Promise<readonly number[]> {
   const { brokers } = await context.access.admin.describeCluster({ fenced: true });
   const own = brokers.find(({ node }) => node === id)?.machine ?? id;
-  const siblings = brokers.filter(({ node, machine }) => machine === own && node !== id).map(({ node }) => node);
+  const siblings = brokers.filter(({ node, machine = node }) => machine === own && node !== id).map(({ node }) => node);
   if (options.machine === true) return [id, ...siblings].sort((a, b) => a - b);
   if (own === id && siblings.length > 0)
     context.note(

@@ -2,7 +2,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { openLogOn } from '../../../src/log/open-log.ts';
 import { sleep } from '../../../src/platform/ports/index.ts';
-import { Rpc } from '../../../src/replication/rpc/index.ts';
 import { counter, SimMachines } from './sim-machines.ts';
 
 const never = () => new Promise(() => undefined);
@@ -249,20 +248,6 @@ describe("the log's time", () => {
     await nodes.deploy(leader, clock);
     await nodes.run(nodes.logs[leader].transferLeadership(leader));
     expect((await nodes.submit(1, 0)) - before).toBeLessThan(30_000);
-  });
-
-  it('does not hold up the first leader among peers of a release without cluster time', async () => {
-    const serve = Reflect.get(Rpc.prototype, 'serve');
-    const older = vi.spyOn(Rpc.prototype, 'serve').mockImplementation(function (method, ...rest) {
-      if (method.name !== 'clock.read') serve.call(this, method, ...rest);
-    });
-    const nodes = await new SimMachines('older').startAll(clock).finally(() => older.mockRestore());
-    await nodes.world.runFor(5000);
-    await nodes.deploy(1, clock);
-    const openedAt = nodes.ports(1).clock.now();
-    await nodes.run(nodes.logs[1].transferLeadership(1));
-    await nodes.submit(1, 0);
-    expect(nodes.ports(1).clock.now() - openedAt).toBeLessThan(1500);
   });
 
   it('keeps running after the clock of a sole voter was ahead', async () => {

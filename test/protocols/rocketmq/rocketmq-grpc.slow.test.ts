@@ -34,7 +34,13 @@ it('the calls of a client that has left run however long they wait, and its poll
     // Like node:http2, which passes its input on in later turns of the event loop.
     vi.spyOn(http2, 'serve').mockImplementationOnce((connection, options) => {
       const handler = serve(connection, options);
-      return { ...handler, onData: (chunk) => void clock.setTimer(2, () => handler.onData(chunk)) };
+      // Timers can overtake each other, and chunks must not.
+      const chunks = [];
+      const onData = (chunk) => {
+        chunks.push(chunk);
+        clock.setTimer(2, () => handler.onData(chunks.shift()));
+      };
+      return { ...handler, onData };
     });
     await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
     const [leaving, staying] = [await connect(), await connect()];
