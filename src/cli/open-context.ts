@@ -36,8 +36,8 @@ interface Meant {
 const DEFAULT_BOOTSTRAP = ['127.0.0.1:9092'];
 
 function clusterMeant(given: string | undefined): Meant {
-  const named = given ?? process.env['FLOTILLA_BOOTSTRAP'];
-  if (named !== undefined && named !== '') return { bootstrap: parseBootstrap(named), adminAddresses: [] };
+  const named = given ?? (process.env['FLOTILLA_BOOTSTRAP'] || undefined);
+  if (named !== undefined) return { bootstrap: parseBootstrap(named), adminAddresses: [] };
   const found = findStarted(process.cwd());
   if (found === null) return { bootstrap: DEFAULT_BOOTSTRAP, adminAddresses: [] };
   const { cluster } = found;

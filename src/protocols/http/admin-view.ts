@@ -174,7 +174,10 @@ export interface LinkView {
   readonly isFull: boolean;
 }
 
-/** The metadata group as the answering node knows it; whole only from the leader. The optional fields are absent while its role is `idle`. */
+/**
+ * The metadata group as the answering node knows it; whole only from the leader. The optional fields are absent while
+ * its role is `idle`.
+ */
 export interface QuorumView {
   readonly node: number;
   readonly role: string;
