@@ -162,7 +162,8 @@ it.each([
 it('an insecure node serves no client while it waits for its refusal', async () => {
   const { cluster } = await found(SECURED);
   const { node } = await cluster.wait(cluster.start(4));
-  node.lifecycle.stop();
+  // It does not register, so no refusal comes.
+  node.lifecycle.start = () => undefined;
   const topics = [
     { name: 'early', partitions: 1, replicationFactor: 1, assignments: null, configs: [], internal: false },
   ];
