@@ -1,20 +1,22 @@
-/** What topics, queues and bindings are charged, against the heap of a real node. */
+/** What topics, queues, bindings and groups are charged, against the heap of a real node. */
 import { randomUUID } from 'node:crypto';
 import { connect as connectAmqp } from 'amqplib';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { manualCluster } from '../../chaos/live/manual-cluster.ts';
 import { flotillaProgram } from '../../chaos/live/node-program.ts';
+import { RawLink } from '../../chaos/workload/raw-link.ts';
 import { connect } from '../../src/client/connect.ts';
+import { realClientPorts } from '../../src/log/real-ports.ts';
+import { send } from '../security/raw-clients.ts';
 
 /** Leaves out compiled code. Collects without a V8 flag, which would invalidate the program's code cache. */
 const PROBE = `import { Session } from 'node:inspector';
 import { getHeapSpaceStatistics } from 'node:v8';
 const data = () => getHeapSpaceStatistics().filter((each) => /^(old|new|large)_/.test(each.space_name));
-const used = () => data().reduce((sum, each) => sum + each.space_used_size, 0);
 process.on('SIGURG', () => {
   const session = new Session();
   session.connect();
-  session.post('HeapProfiler.collectGarbage', () => console.error('collected', used()));
+  session.post('HeapProfiler.collectGarbage', () => console.error('collected', data().reduce((sum, each) => sum + each.space_used_size, 0)));
 });`;
 
 const times = (count, work) => Promise.all(Array.from({ length: count }, (_, index) => work(index)));
@@ -40,7 +42,7 @@ it('charges about what stays in the heap', async () => {
   async function measure() {
     const heaps = () => [...node.log.matchAll(/collected (\d+)/g)].map(([, bytes]) => Number(bytes));
     const metrics = await (await fetch(`http://${cluster.address(1, 'admin')}/metrics`)).text();
-    const charged = [...metrics.matchAll(/^flotilla_state_memory_bytes\{.*"(?:replicas|routing)".* (\d+)$/gm)];
+    const charged = [...metrics.matchAll(/^flotilla_state_memory_bytes\{.* (\d+)$/gm)];
     const { length } = heaps();
     node.signal('SIGURG');
     await vi.waitUntil(() => heaps().length > length, { timeout: 60_000 });
@@ -60,7 +62,30 @@ it('charges about what stays in the heap', async () => {
     await channel.waitForConfirms();
   }
 
+  const [host, port] = cluster.address(1).split(':');
+  const link = await RawLink.open(realClientPorts(), { host, port: Number(port) }, 'app');
+  const indexes = Array.from({ length: 20 }, (_, index) => index);
+  await client.createTopic('t', { partitions: indexes.length });
+
+  /** Repeats while a coordinator is loading. */
+  const ask = (api, version, body, errorOf) =>
+    vi.waitUntil(async () => errorOf(await send(link, api, version, body)) === 0, { timeout: 60_000 });
+  await ask('findCoordinator', 1, { key: 'any', keyType: 0 }, ({ errorCode }) => errorCode);
+
+  function group(offsets) {
+    const partitions = indexes.slice(0, offsets).map((partitionIndex) => ({ partitionIndex, committedOffset: 0 }));
+    const body = {
+      groupId: randomUUID(),
+      generationIdOrMemberEpoch: -1,
+      memberId: '',
+      topics: [{ name: 't', partitions }],
+    };
+    return ask('offsetCommit', 7, body, ({ topics }) => topics[0].partitions[0].errorCode);
+  }
+
   const loads = {
+    groups: [1000, (count) => times(count, () => group(1))],
+    offsets: [250, (count) => times(count, () => group(20))],
     partitions: [400, topic],
     topics: [200, (count) => times(count, () => topic(1))],
     queues: [100, queues],
@@ -77,5 +102,6 @@ it('charges about what stays in the heap', async () => {
     expect.soft(ratio, name).toBeLessThan(2);
     before = after;
   }
+  link.destroy();
   await Promise.all([amqp.close(), client.close()]);
 });
