@@ -187,7 +187,7 @@ describe('partition recover', () => {
 
   it('does not claim that the assessed offsets are back if nothing is left to give up', async () => {
     const { context, output } = rig({ leader: 3, failed: [] });
-    const loss = { topic: 'orders', partition: 0, node: 3, leader: 3, logEnd: 9, damage: null, aside: [], unasked: [] };
+    const loss = { ...ACCEPTED, node: 3, leader: 3, logEnd: 9, damage: null, aside: [] };
     context.access.post = async (_admin, path) => {
       const unproven = [{ node: 2, firstOffset: 2, endOffset: 5 }];
       const foreignFiles = [{ node: 1, path: '/data/0.log' }];

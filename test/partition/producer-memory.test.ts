@@ -1,3 +1,4 @@
+/** Which producers a node forgets when they exceed their share of its memory. */
 import { expect, it } from 'vitest';
 import { STATE_KINDS } from '../../src/cluster/memory/index.ts';
 import { ProducerMemory } from '../../src/partition/producers/producer-memory.ts';

@@ -1,3 +1,4 @@
+/** A consumer's wait for a signal or a deadline. */
 import { expect, it } from 'vitest';
 import { Wakeup } from '../../../src/client/api/wakeup.ts';
 

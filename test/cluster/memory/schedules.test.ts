@@ -1,3 +1,4 @@
+/** The memory limit of schedules, on a simulated cluster with a small heap. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { TestCluster } from '../../../chaos/testing.ts';

@@ -67,7 +67,8 @@ it('keeps every acknowledged id through power losses and snapshots', async () =>
 
 it('refuses what would exceed its size', () => {
   const operation = { kind: 'configure', subject: 's', settings: { compatibility: 'NONE' }, force: false };
-  const decideAt = (bytes) => decideSchemas({ schemas: { ...emptySchemas(), bytes } }, { operation });
+  const decideAt = (bytes) =>
+    decideSchemas({ brokers: new Map(), schemas: { ...emptySchemas(), bytes } }, { operation });
   expect(decideAt(REGISTRY_BYTES_MAX - 257).records).toHaveLength(1);
   expect(decideAt(REGISTRY_BYTES_MAX - 256)).toMatchObject({
     records: [],
@@ -81,7 +82,7 @@ it('lets no subject take more than a quarter of it', () => {
     const schema = { text: 'x'.repeat(1_000_000), metadata: '', references: [], fingerprint: `f${at}`, guid: `g${at}` };
     const basis = verdictBasis(schemas, 's', []);
     const operation = { kind: 'register', subject: 's', schema, basis, id: null, version: null, deleted: false };
-    const { records, answer } = decideSchemas({ schemas }, { operation });
+    const { records, answer } = decideSchemas({ brokers: new Map(), schemas }, { operation });
     schemas = records.reduce((state, { change }) => applySchemaChange(state, change), schemas);
     return answer.refusal?.reason;
   });

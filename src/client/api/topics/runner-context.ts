@@ -1,4 +1,4 @@
-/** What the partitions of one consumer share. */
+/** What the partition runners of one consumer share: its handler, buffer and limits, and the calls back to it. */
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
 import type { Pacer } from '../pacer.ts';
