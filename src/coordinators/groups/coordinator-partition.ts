@@ -228,20 +228,20 @@ export class CoordinatorPartition {
     return this.#groups.values();
   }
 
-  /** Why this group may not be created; null if it may. */
-  refuseNewGroup(id: string): string | null {
+  /** Why this group may not be created; null if it may. A restored group counts as `existing`. */
+  refuseNewGroup(id: string, age: 'new' | 'existing' = 'new'): string | null {
     const { settings, sink, memory } = this.options;
     const { partition, groupCount: groups } = this;
-    if (groups < settings.partitionGroupsMax) return memory.admits(id, GROUP_COST, 'new') ? null : memory.refusal;
+    if (groups < settings.partitionGroupsMax) return memory.admits(id, GROUP_COST, age) ? null : memory.refusal;
     sink.log('warn', 'new group rejected: the partition has reached its group limit', { partition, groups });
     return 'The coordinator has reached its group limit.';
   }
 
   /** The group, made if it is not there; null when there is no room for it. */
-  groupForced(id: string): Group | null {
+  groupForced(id: string, age?: 'new' | 'existing'): Group | null {
     const found = this.#groups.get(id);
     if (found !== undefined) return found;
-    if (this.refuseNewGroup(id) !== null) return null;
+    if (this.refuseNewGroup(id, age) !== null) return null;
     const made = emptyGroup(id, this.options.clock.wallNow());
     this.#groups.set(id, made);
     return made;

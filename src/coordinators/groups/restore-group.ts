@@ -51,7 +51,7 @@ function refusePartition(coordinator: GroupCoordinator, { topicId, partition }: 
 
 async function restoreShares(coordinator: GroupCoordinator, request: RestoreGroupRequest): Promise<Failure> {
   const { groupId } = request;
-  const found = findOrReserveShareGroup(coordinator, groupId);
+  const found = findOrReserveShareGroup(coordinator, groupId, 'existing');
   if ('errorCode' in found) return found;
   const { shares } = found.partition;
   const states = request.shares.map(({ topicId, partition, end, unfinished }): ShareRecord => {
@@ -68,8 +68,8 @@ async function restoreOffsets(coordinator: GroupCoordinator, request: RestoreGro
   if (found.kind === 'refused') return failure(found.error);
   const { partition: led } = found;
   if (led.shares.group(groupId) !== null) return failure('GROUP_ID_NOT_FOUND', `Group ${groupId} is a share group.`);
-  if (led.consumers.group(groupId) === null && led.groupForced(groupId) === null)
-    return failure('COORDINATOR_NOT_AVAILABLE', led.refuseNewGroup(groupId));
+  if (led.consumers.group(groupId) === null && led.groupForced(groupId, 'existing') === null)
+    return failure('COORDINATOR_NOT_AVAILABLE', led.refuseNewGroup(groupId, 'existing'));
   const { codec, clock, settings } = led.options;
   // The retention of the offsets starts again, or an old backup's would expire at once.
   const common = { leaderTerm: null, committedAt: clock.wallNow(), expiresAt: null };

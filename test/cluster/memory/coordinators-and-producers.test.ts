@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { RawLink } from '../../../chaos/workload/raw-link.ts';
 import { AdminClient } from '../../../src/client/index.ts';
-import { coordinatorPartition, errorCode, WireCodec } from '../../../src/kafka-wire/index.ts';
+import { coordinatorPartition, errorCode, WireCodec, ZERO_UUID } from '../../../src/kafka-wire/index.ts';
 import { batch, produceBody, send, times } from '../../security/raw-clients.ts';
 
 const PARTITIONS = 12;
@@ -65,6 +65,25 @@ const joinBody = (groupId) => ({
   memberId: '',
   protocolType: 'test',
   protocols: [{ name: 'p', metadata: Buffer.alloc(1) }],
+});
+
+it('restores groups into the room that existing groups had in the source', async () => {
+  const { cluster, call, ask, commit } = await open();
+  const topic = { name: 'r', partitions: 1, replicationFactor: 3, configs: [], internal: false, termAbove: 0 };
+  const topics = [{ ...topic, topicId: ZERO_UUID, pinned: [] }];
+  const [{ topicId }] = (await call(1, 'importCreate', 0, { restoreId: 'r', topics })).topics;
+  const ids = times(3000, (index) => `g${index}`).filter((id) => coordinatorPartition(id, PARTITIONS) === 0);
+  await cluster.run(500);
+  while ((await commit(ids.pop(), [0], 'x'.repeat(2000)))[0] === 0);
+  while ((await commit(ids.pop(), [0]))[0] === 0);
+  const offsets = [{ topicId, partition: 0, offset: 0, metadata: 'x'.repeat(4000) }];
+  const shares = [{ topicId, partition: 0, end: 0, unfinished: [] }];
+  const restore = async (state, groupId = ids.pop()) =>
+    (await ask(groupId, 'restoreGroup', 0, { groupId, offsets: [], shares: [], ...state })).errorCode;
+  expect([await restore({ offsets }), await restore({ offsets }), await restore({ shares })]).toEqual([0, 0, 0]);
+  let error = 0;
+  for (let count = 0; count < 20 && error === 0; count += 1) error = await restore({ offsets });
+  expect(error).toBe(NOT_AVAILABLE);
 });
 
 it('refuses only the growth of groups, and loses none in a failover', async () => {

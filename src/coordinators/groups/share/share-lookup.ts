@@ -33,10 +33,11 @@ export function findShareGroup(coordinator: GroupCoordinator, groupId: string): 
 export function findOrReserveShareGroup(
   coordinator: GroupCoordinator,
   groupId: string,
+  age?: 'new' | 'existing',
 ): FoundShareGroup<ShareGroup | null> | Failure {
   const found = findId(coordinator, groupId);
   if ('errorCode' in found || found.group !== null) return found;
-  const refusal = found.partition.refuseNewGroup(groupId);
+  const refusal = found.partition.refuseNewGroup(groupId, age);
   return refusal === null ? found : failure('COORDINATOR_NOT_AVAILABLE', refusal);
 }
 
