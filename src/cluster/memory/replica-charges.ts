@@ -8,15 +8,15 @@ import { nodeLimit, STATE_KINDS } from './kinds.ts';
 const RESERVE = 0.1;
 
 /**
- * `growth`: whatever clients ask for, and balancing. `reserve`: what existing topics and queues need to keep working.
- * `repair`: copies that replace those of a lost or drained node.
+ * `growth`: whatever clients ask for, and balancing. `existing`: what existing data needs, such as a dead-letter queue, a missing
+ * copy or a restore. That may borrow the shares of the other kinds.
  */
-export type Purpose = 'growth' | 'reserve' | 'repair';
+export type Purpose = 'growth' | 'existing';
 
 export function replicaLimit(image: MetadataImage, node: NodeId, purpose: Purpose): number {
-  if (purpose === 'repair') return image.brokers.get(node)?.settings?.stateBytes ?? Infinity;
+  if (purpose === 'existing') return image.brokers.get(node)?.settings?.stateBytes ?? Infinity;
   const limit = nodeLimit(image, node, 'replicas');
-  if (purpose === 'reserve' || limit === Infinity) return limit;
+  if (limit === Infinity) return limit;
   const machines = countMachines(image);
   // With a spare machine, the others take over the replicas of one that is lost.
   const afterLoss = machines > DEFAULT_REDUNDANCY ? (machines - 1) / machines : 1;

@@ -28,10 +28,10 @@ const createAll = (scene, topics) => scene.run({ kind: 'create-topics', topics, 
 const create = (scene, name, change = {}) => outcome(createAll(scene, [newTopic(name, change)])[0]);
 
 /** Returns how many were accepted. */
-function fill(add) {
+function fill(add, countMin = 11) {
   let count = 0;
   while (count < 5000 && add(count) === 'done') count += 1;
-  expect(count).toBeGreaterThan(10);
+  expect(count).toBeGreaterThanOrEqual(countMin);
   expect(count).toBeLessThan(5000);
   return count;
 }
@@ -77,8 +77,37 @@ it('keeps a reserve for internal topics and the dead letters of existing queues'
   expect(create(scene, '__half.group', { configs: QUEUE, internal: true })).toMatch(NO_MEMORY);
   expect(create(scene, '__delay.q0', { configs: QUEUE, internal: true })).toBe('done');
   const letters = Array.from({ length: count }, (_, index) => create(scene, `q${index}.dlq`, { configs: QUEUE }));
-  expect([letters[0], letters.at(-1)]).toEqual(['done', expect.stringMatching(NO_MEMORY)]);
+  expect(letters.slice(0, -1)).toEqual(Array(count - 1).fill('done'));
+  fill((index) => create(scene, `__delay.more${index}`, { configs: QUEUE, internal: true }), 0);
   expect(create(scene, '__consumer_offsets', { partitions: 50, internal: true })).toBe('done');
+});
+
+it('serves the dead letters and delays of queues that an upgrade left above the limit', () => {
+  const scene = cluster(0, 0, 0);
+  for (let index = 0; index < 80; index += 1) create(scene, `q${index}`, { configs: QUEUE });
+  resize(scene, 1, 8 * MIB);
+  expect(create(scene, 'more', { configs: QUEUE })).toMatch(NO_MEMORY);
+  expect(create(scene, 'q0.dlq', { configs: QUEUE })).toBe('done');
+  expect(create(scene, '__delay.q0', { configs: QUEUE, internal: true })).toBe('done');
+});
+
+it('restores what a cluster of the same size held, but nothing that exceeds the state memory', () => {
+  const source = small();
+  const count = fill((index) => create(source, `q${index}`, { configs: QUEUE }));
+  for (let index = 0; index < count / 2; index += 1) create(source, `q${index}.dlq`, { configs: QUEUE });
+  const [target, importing] = [small(), { owner: { kind: 'restore', name: 'r' } }];
+  const names = [...source.image.topicsByName.keys()].sort();
+  expect(names.map((name) => create(target, name, { configs: QUEUE, importing }))).toEqual(names.map(() => 'done'));
+  expect(create(target, 'huge', { partitions: 300, importing })).toMatch(NO_MEMORY);
+});
+
+it('adds the missing copies of partitions above the limit', () => {
+  const scene = cluster(0);
+  create(scene, 'large', { partitions: 200, replicationFactor: 1 });
+  resize(scene, 2, 8 * MIB);
+  const partitions = Array.from({ length: 200 }, (_, partition) => ({ topic: 'large', partition, replicas: [1, 2] }));
+  const results = scene.run({ kind: 'move-replicas', controller: 1, goal: 'copies', partitions });
+  expect(results.map(outcome)).toEqual(Array(200).fill('done'));
 });
 
 it('leaves room for the replicas of a lost machine, and refuses only the moves that repair nothing', () => {
@@ -94,7 +123,7 @@ it('leaves room for the replicas of a lost machine, and refuses only the moves t
   const move = (goal) => outcome(scene.run({ kind: 'move-replicas', controller: 1, goal, partitions })[0]);
   expect(move('balance')).toMatch(NO_MEMORY);
   scene.fence(3);
-  expect(move('copies')).toBe('done');
+  expect(outcome(scene.run(byHand)[0])).toBe('done');
 });
 
 it('fails over and deletes above the limit', () => {

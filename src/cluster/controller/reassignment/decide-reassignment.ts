@@ -136,7 +136,7 @@ export function decideReassignPartitions(
     if ('reason' in target) return refuse(target);
     const nodes = target.filter((node) => !chargedNodes(partition).includes(node));
     const addition = { metadataBytes: 0, nodes, replicaBytes: replicaCost(topic) };
-    const full = nodes.length === 0 ? null : room.refuse(addition, purposeOf(image, topic, partition, target));
+    const full = nodes.length === 0 ? null : room.refuse(addition, purposeOf(image, topic, partition, target, goal));
     if (full !== null) return refuse(full);
     room.take(addition);
     const current = partition.reassignment ?? { original: partition.replicas, target: partition.replicas };
@@ -167,11 +167,17 @@ export function decideReassignPartitions(
   return { records: [...records, ...placements], answer };
 }
 
-/** A move is a repair if it replaces a replica whose node is down, removed or being drained. */
-function purposeOf(image: MetadataImage, topic: Topic, partition: Partition, target: readonly NodeId[]): Purpose {
+/** A move is a repair if it adds a missing copy, or replaces a replica whose node is down, removed or being drained. */
+function purposeOf(
+  image: MetadataImage,
+  topic: Topic,
+  partition: Partition,
+  target: readonly NodeId[],
+  goal?: string,
+): Purpose {
   const isReplaced = (node: NodeId): boolean => !target.includes(node) && availabilityOf(image, node) !== 'available';
-  if (partition.replicas.some(isReplaced) || runningRescue(image) != null) return 'repair';
-  return topic.internal ? 'reserve' : 'growth';
+  const isRepair = goal === 'copies' || partition.replicas.some(isReplaced) || runningRescue(image) != null;
+  return isRepair || topic.internal ? 'existing' : 'growth';
 }
 
 /**

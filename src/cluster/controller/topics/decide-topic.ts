@@ -229,22 +229,23 @@ function metadataOnly(partitions: number): Addition {
   return { metadataBytes: metadataCost(0, partitions), nodes: [], replicaBytes: 0 };
 }
 
-/** The coordinators' topics are few, and always created. Delays and dead letters of what exists may use the reserve. */
+/** The coordinators' topics are few, and always created. A restore, and delays and dead letters of what exists, are no growth. */
 function refuseMemory(
   image: MetadataImage,
-  { name, internal, configs }: NewTopic,
+  { name, internal, configs, importing }: NewTopic,
   partitions: number,
   room: ReplicaRoom,
   addition: Addition,
 ): Refusal | null {
   if (internal && !configs.some(({ key }) => key === QUEUE_MODE)) return null;
+  if (importing?.owner.kind === 'restore') return room.refuse(addition, 'existing');
   const full = room.refuse(addition, 'growth');
   if (full === null) return null;
   // Each new producer group of RocketMQ has a topic for its half messages, so clients can leak these.
   const isNeeded = internal
     ? !name.startsWith(HALF_TOPIC_PREFIX)
     : partitions === 1 && deadLetterSources(image).has(name);
-  return isNeeded ? room.refuse(addition, 'reserve') : full;
+  return isNeeded ? room.refuse(addition, 'existing') : full;
 }
 
 /** Tells "one replica was requested" from "one was possible". Empty where the topic's default says the same. */
