@@ -75,8 +75,10 @@ async function sendThrough(protocol, node, change) {
 
 const remove = (queue) => admin.deleteTopic(queue);
 const recreate = async (queue) => {
-  await remove(queue);
-  await cluster.node(cluster.controller()).node.queues.internal.declare(queue);
+  // Through the controller, because the admin client may try a node that is cut off.
+  const { operations, queues: service } = cluster.node(cluster.controller()).node;
+  expect(await operations.internal.run('delete', { topic: queue })).toMatchObject({ kind: 'ok' });
+  await service.internal.declare(queue);
 };
 
 describe.each(Object.keys(SENDERS))('%s', (protocol) => {

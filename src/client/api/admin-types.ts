@@ -67,7 +67,7 @@ export interface Health {
   readonly available: boolean;
   /** Why it is not available. */
   readonly reason: string | null;
-  /** The nodes that this node knows of. One that is down is `fenced`. Empty if it is not available. */
+  /** The nodes that this node knows of, by id. One that is down is `fenced`. Empty if it is not available. */
   readonly nodes: readonly { readonly id: number; readonly address: string; readonly fenced: boolean }[];
 }
 

@@ -17,7 +17,9 @@ function healthOf({ errorCode, errorMessage, impairedNodeId, controllerId, broke
     throw new ClientError('unreachable', `node ${impairedNodeId} is cut off from the cluster, or demoted`);
   if (controllerId < 0 || brokers.every(({ isFenced }) => isFenced))
     throw new ClientError('unreachable', 'the cluster has no controller, or no node that is ready');
-  const nodes = brokers.map((node) => ({ id: node.brokerId, address: formatAddress(node), fenced: node.isFenced }));
+  const nodes = brokers
+    .map((node) => ({ id: node.brokerId, address: formatAddress(node), fenced: node.isFenced }))
+    .sort((a, b) => a.id - b.id);
   return { available: true, reason: null, nodes };
 }
 
