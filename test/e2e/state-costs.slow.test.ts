@@ -16,7 +16,8 @@ const data = () => getHeapSpaceStatistics().filter((each) => /^(old|new|large)_/
 process.on('SIGURG', () => {
   const session = new Session();
   session.connect();
-  session.post('HeapProfiler.collectGarbage', () => console.error('collected', data().reduce((sum, each) => sum + each.space_used_size, 0)));
+  session.post('HeapProfiler.collectGarbage', () =>
+    console.error('collected', data().reduce((sum, each) => sum + each.space_used_size, 0)));
 });`;
 
 const times = (count, work) => Promise.all(Array.from({ length: count }, (_, index) => work(index)));
