@@ -14,7 +14,8 @@ import { verifyLevel4Sample } from './level-4-sample.ts';
 import { verifyClusterEvents, verifyLevel5Sample } from './level-5-sample.ts';
 import { verifyLevel6Sample } from './level-6-sample.ts';
 import { verifyLevel7Sample } from './level-7-sample.ts';
-import { NODES, TIMEOUT_MS, withMixedCluster } from './mixed-cluster.ts';
+import { verifyLevel8Sample } from './level-8-sample.ts';
+import { NODES, SETTINGS, TIMEOUT_MS, withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
 
@@ -54,6 +55,7 @@ it.concurrent.each(readdirSync(folder))(
         await Promise.all([verifyLevel5Sample(cluster, CURRENT_BUILD), verifyClusterEvents(cluster)]);
       if (featureLevel >= 6) await verifyLevel6Sample(cluster, CURRENT_BUILD);
       if (featureLevel >= 7) await verifyLevel7Sample(cluster, CURRENT_BUILD);
+      if (featureLevel >= 8) await verifyLevel8Sample(cluster, CURRENT_BUILD);
       // A large queue delivers nothing for minutes while its index is rebuilt.
       if (archive.includes('-clean'))
         for (const id of NODES) expect(cluster.nodes.node(id).log).not.toContain('rebuilding the queue index');
@@ -83,7 +85,8 @@ it(
       for (const id of NODES) cluster.start(id, CURRENT_BUILD, eager);
       await verifyStoppedMachine(cluster, CURRENT_BUILD);
       const before = await placement();
-      await cluster.nodes.start(9, { slot: 4, settings: { ...eager, join: cluster.address(1, 'peer') } }).ready();
+      const settings = { ...SETTINGS, ...eager, join: cluster.address(1, 'peer') };
+      await cluster.nodes.start(9, { slot: 4, settings }).ready();
       await cli('cluster upgrade');
       const preview = await until('Autopilot has a plan', TIMEOUT_MS, async () => {
         const report = JSON.parse(await cli('cluster autopilot --dry-run -o json'));

@@ -13,7 +13,7 @@ export const NODES = [1, 2, 3];
 export const TIMEOUT_MS = 90_000;
 
 /** Small files, frequent snapshots, and no expiry: fixtures are opened years after they were written. */
-const SETTINGS = {
+export const SETTINGS = {
   'journal.file.bytes': 65_536,
   'metadata.snapshot.bytes': 4096,
   'offsets.topic.num.partitions': 2,
