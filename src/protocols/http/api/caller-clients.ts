@@ -16,6 +16,8 @@ interface KeptProducer {
 export const CLIENT_ID = 'flotilla-http';
 export const WRITE_TIMEOUT_MS = 15_000;
 const PRODUCER_IDLE = millis(60_000);
+/** All batches in flight can reach a queue in one turn, during which other clients wait. */
+const BATCH_BYTES_MAX = 128 << 10;
 /** Further callers get a producer for one request. */
 const PRODUCERS_MAX = 100;
 
@@ -68,7 +70,8 @@ export class CallerClients {
 
   #newProducer(caller: Caller): KeptProducer {
     const kafka = this.open(caller, WRITE_TIMEOUT_MS / 3);
-    const producer = new Producer(kafka, { deliveryTimeoutMs: WRITE_TIMEOUT_MS, splitsBatches: true });
+    const options = { deliveryTimeoutMs: WRITE_TIMEOUT_MS, batchBytesMax: BATCH_BYTES_MAX, splitsBatches: true };
+    const producer = new Producer(kafka, options);
     return { kafka, producer, users: 0, expiry: null };
   }
 }
