@@ -1,14 +1,22 @@
 /** What a worker exchanges with `thread-script.ts`. Values travel as JSON, so `toJSON` has the same effect as without threads. */
 import { JsonCopy } from '../api/json-loss.ts';
 import type { Loss } from '../api/json-loss.ts';
+import { unknownAttemptLimit } from '../api/jobs/attempt-limit.ts';
+import type { AttemptLimit } from '../api/jobs/attempt-limit.ts';
+import type { HeldMessage } from '../api/jobs/held-message.ts';
 import type { QueueMessage } from '../api/jobs/queue-types.ts';
 
 export const JOB_METHODS = ['ack', 'retry', 'postpone', 'reject', 'bury', 'renew', 'progress'] as const;
 export type JobMethod = (typeof JOB_METHODS)[number];
 
 /** A new member of `QueueMessage` does not compile until it is copied or listed as a method. */
-type JobFields = Omit<QueueMessage, JobMethod | 'text' | 'json' | 'signal' | 'lockLost' | 'value' | 'rawKey'> &
-  Readonly<Record<'value' | 'rawKey', Uint8Array | null>>;
+type JobFields = Omit<
+  QueueMessage,
+  JobMethod | 'text' | 'json' | 'signal' | 'lockLost' | 'value' | 'rawKey' | keyof AttemptLimit
+> &
+  Readonly<Record<'value' | 'rawKey', Uint8Array | null>> & {
+    readonly limit: AttemptLimit | { readonly error: ErrorFields };
+  };
 
 type ErrorFields = Readonly<Record<string, unknown>>;
 
@@ -61,7 +69,7 @@ export type ToThread =
 /** Cloning a view would copy the whole response that it is part of. */
 const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && new Uint8Array(bytes);
 
-export function jobFields(job: QueueMessage): JobFields {
+export function jobFields(job: HeldMessage): JobFields {
   const { id, topic, partition, offset, timestamp, key, headers, attempts, priority, tag, deadLetter, schedule } = job;
   const rawHeaders = job.rawHeaders.map((header) => ({ key: header.key, value: copy(header.value) }));
   const bytes = { value: copy(job.value), rawKey: copy(job.rawKey), rawHeaders };
@@ -81,6 +89,7 @@ export function jobFields(job: QueueMessage): JobFields {
     deadLetter,
     schedule,
     jobId: job.jobId,
+    limit: job.attemptLimit ?? { error: errorFields(unknownAttemptLimit()) },
     ...bytes,
   };
 }

@@ -118,13 +118,23 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
     return Object.defineProperty(reply, 'onAwaited', { value: () => run.unawaited.delete(id) });
   }
 
-  function jobOf(run, fields) {
+  function jobOf(run, { limit, ...fields }) {
+    const knownLimit = () => {
+      if (limit.error !== undefined) throw errorOf(limit.error);
+      return limit;
+    };
     const value = buffer(fields.value);
     const rawHeaders = fields.rawHeaders.map((header) => ({ key: header.key, value: buffer(header.value) }));
     const shared = {
       ...Object.fromEntries(methods.map((method) => [method, (argument) => call(run, method, argument)])),
       text: () => value?.toString() ?? '',
       json: () => JSON.parse(value?.toString() ?? 'null'),
+      get maxAttempts() {
+        return knownLimit().maxAttempts;
+      },
+      get isLastAttempt() {
+        return knownLimit().isLastAttempt;
+      },
       get signal() {
         if (!run.usesSignal) post({ kind: 'signal', run: run.id });
         run.usesSignal = true;

@@ -54,6 +54,7 @@ export const queueReceive = {
   key: 21_000,
   name: 'QueueReceive',
   ...FIRST,
+  versions: [0, 1],
   request: {
     ...SOURCE,
     /** Empty: a single call. Otherwise the connection keeps a consumer, and `maxMessages` is its prefetch. */
@@ -69,7 +70,14 @@ export const queueReceive = {
   response: {
     ...STATUS,
     ...REPORTS,
-    messages: struct('[]', { ...MESSAGE, token: 'int64', lockMs: 'int64' }),
+    messages: struct('[]', {
+      ...MESSAGE,
+      token: 'int64',
+      lockMs: 'int64',
+      /** 0: no limit. -1: the node or the partition's leader is too old to tell. */
+      maxAttempts: 'int32 1+ = -1',
+      isLastAttempt: 'bool 1+ = false',
+    }),
     /** Deliveries to this consumer whose locks have ended. They occupy its prefetch until they are settled. */
     revoked: struct('[] 0+ tag 1', { ...POSITION, token: 'int64' }),
     /** Of these messages. */

@@ -316,11 +316,23 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
   }
 
   #relayed(delivery: engine.Delivery): RelayedDelivery {
-    const { record, token, attempts, priority, lockMs } = delivery;
+    const { record, token, attempts, priority, lockMs, maxAttempts, isLastAttempt } = delivery;
     const { offset, timestamp, key, value, headers } = record;
     const partition = this.#subscription.partition.id.index;
-    const relayed = { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs };
-    if (attempts === 1 && !delivery.opensGroup && !delivery.isSuspect) return relayed;
+    const relayed = {
+      partition,
+      offset,
+      timestamp,
+      key,
+      value,
+      headers,
+      token,
+      attempts,
+      priority,
+      lockMs,
+      maxAttempts,
+    };
+    if (attempts === 1 && !delivery.opensGroup && !delivery.isSuspect && !isLastAttempt) return relayed;
     const { requeues, isSuspect, doublings, opensGroup } = delivery;
     return {
       ...relayed,
@@ -328,6 +340,7 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
       isSuspect: isSuspect || undefined,
       doublings: doublings || undefined,
       opensGroup: opensGroup || undefined,
+      isLastAttempt: isLastAttempt || undefined,
     };
   }
 }

@@ -9,6 +9,7 @@ const HANDLERS = {
   echo: (job) => ({
     ...job,
     value: job.json(),
+    limit: [job.maxAttempts, job.isLastAttempt],
     rawKey: job.rawKey.toString('hex'),
     url: new URL('https://example.org'),
     threadId,

@@ -41,6 +41,7 @@ describe.concurrent('a handler in a thread', () => {
       rawKey: '6b',
       headers: { h: 'v' },
       attempts: 1,
+      limit: [1, true],
       jobId: 'own',
       url: 'https://example.org/',
     });

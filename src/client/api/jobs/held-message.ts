@@ -19,6 +19,8 @@ import type { Attempt } from '../attempt.ts';
 import { HandlerAbort } from '../handler-abort.ts';
 import { JobAbortedError } from '../job-aborted-error.ts';
 import { RecordMessage } from '../message.ts';
+import { attemptLimitOf, unknownAttemptLimit } from './attempt-limit.ts';
+import type { AttemptLimit } from './attempt-limit.ts';
 import type { DeadLetter, QueueMessage } from './queue-types.ts';
 import type { ScheduledRun } from './schedule-types.ts';
 import type { Duration } from '../topics/topic-types.ts';
@@ -77,11 +79,13 @@ function settledMeanwhile(id: string): CommitError {
   return new CommitError('aborted', new ClientError('refused', message, { code: 'INVALID_RECORD_STATE' }));
 }
 
+type LockFields = 'token' | 'lockMs' | 'origin' | keyof AttemptLimit;
+
 export class QueuedMessage extends RecordMessage {
   readonly attempts: number;
   readonly priority: number;
 
-  constructor(topic: string, topicId: string, record: Omit<ReceivedMessage, 'token' | 'lockMs' | 'origin'>) {
+  constructor(topic: string, topicId: string, record: Omit<ReceivedMessage, LockFields>) {
     super(topic, topicId, record.partition, record);
     this.attempts = record.attempts;
     this.priority = record.priority;
@@ -134,6 +138,24 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     super(topic, received.origin.topicId, received);
     this.#received = received;
     this.#holder = holder;
+  }
+
+  get attemptLimit(): AttemptLimit | null {
+    return attemptLimitOf(this.#received);
+  }
+
+  get maxAttempts(): number {
+    return this.#knownLimit().maxAttempts;
+  }
+
+  get isLastAttempt(): boolean {
+    return this.#knownLimit().isLastAttempt;
+  }
+
+  #knownLimit(): AttemptLimit {
+    const limit = this.attemptLimit;
+    if (limit === null) throw unknownAttemptLimit();
+    return limit;
   }
 
   /** The latest one that acknowledges it. */

@@ -96,6 +96,10 @@ export interface QueueMessage<Data = unknown, Result = unknown> extends Message 
   json<T = Data>(): T;
   /** 1 on the first delivery. */
   readonly attempts: number;
+  /** Its own `attempts` option, or else the queue's limit, which may be `Infinity`. `attempts` can exceed it after crashes. */
+  readonly maxAttempts: number;
+  /** Whether a throw or `retry` in this run ends the job. A crash may still end or repeat it. */
+  readonly isLastAttempt: boolean;
   readonly priority: number;
   readonly tag: string | null;
   /** The `jobId` that it was sent with. */

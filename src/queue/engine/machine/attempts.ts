@@ -30,7 +30,7 @@ const FREE_SHUTDOWNS = 5;
 /** How long a consumer waits at first to be alone with a suspect. */
 const ISOLATION_WAIT_MS = 10_000;
 
-function limitOf(run: Run, policy: SubscriptionPolicy): number | null {
+export function limitOf(run: Run, policy: SubscriptionPolicy): number | null {
   return run.attemptsMax || policy.deliveryLimit;
 }
 
@@ -46,6 +46,11 @@ export function isSuspect(run: Run, policy: SubscriptionPolicy, failsTogether = 
   const used = run.attempts - run.requeues - Number(run.state === 'acquired');
   const inCompany = run.closes + (failsTogether ? used : run.interruptions);
   return inCompany > 0 && used + run.closes >= deliveryLimit - 1;
+}
+
+/** Whether a failure of a waiting message's next delivery would dead-letter it. It mirrors {@link countDelivery}. */
+export function hasOneAttemptLeft(run: Run, deliveryLimit: number | null): boolean {
+  return deliveryLimit !== null && run.attempts + 1 - run.requeues - run.interruptions >= deliveryLimit;
 }
 
 /** The wait for being alone. */

@@ -5,6 +5,7 @@
  * once the changes before it are committed. The host also calls `tick` and then `dispatch` after every input and when
  * `nextTickMs` has passed.
  */
+import { hasOneAttemptLeft, limitOf } from './attempts.ts';
 import type { Ending } from './attempts.ts';
 import type { ConsumerLine } from './consumer-line.ts';
 import { Consumers, wantedBy } from './consumers.ts';
@@ -53,6 +54,9 @@ export interface Grant {
   readonly doublings: number;
   /** Its message group was pinned to the consumer by this acquisition. */
   readonly opensGroup: boolean;
+  /** 0: no limit. */
+  readonly maxAttempts: number;
+  readonly isLastAttempt: boolean;
 }
 
 /** The message that would be delivered next. */
@@ -783,6 +787,7 @@ export class SubscriptionMachine extends SubscriptionView {
     consumer.tookSuspect = isSuspect;
     const attempts = run.attempts + 1;
     const doublings = isSuspect ? run.doublings : 0;
+    const limit = limitOf(run, this.policy);
     return {
       first,
       last,
@@ -796,6 +801,8 @@ export class SubscriptionMachine extends SubscriptionView {
       isSuspect,
       doublings,
       opensGroup,
+      maxAttempts: limit ?? 0,
+      isLastAttempt: hasOneAttemptLeft(run, limit),
     };
   }
 }

@@ -62,6 +62,10 @@ export interface Delivery extends Receipt, StoredMessage {
   readonly doublings: number;
   /** The first message that this consumer gets of its message group. */
   readonly opensGroup: boolean;
+  /** 0: no limit. */
+  readonly maxAttempts: number;
+  /** A failure of this delivery dead-letters the message. */
+  readonly isLastAttempt: boolean;
 }
 
 export interface PeekedMessage extends MessageInfo, StoredMessage {

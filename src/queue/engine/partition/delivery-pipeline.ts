@@ -162,6 +162,7 @@ export class DeliveryPipeline {
     let payload = 0;
     for (const [index, grant] of grants.entries()) {
       const { first, last, token, attempts, priority, lockMs, requeues, isSuspect, doublings, opensGroup } = grant;
+      const { maxAttempts, isLastAttempt } = grant;
       if (held.bytes > reservation.bytes) reservation.resize(held.bytes);
       // Those under way are returned too, or they would overtake the returned ones.
       if (held.bytes > 4 * reservation.least && host.memory.isOverdrawn) this.#oversizedBelow = this.#lastToken + 1;
@@ -190,7 +191,21 @@ export class DeliveryPipeline {
         storedBytes += grant.size;
         payload += payloadBytes(record);
         held.add(
-          { offset, token, attempts, priority, lockMs, requeues, isSuspect, doublings, opensGroup, record, batch },
+          {
+            offset,
+            token,
+            attempts,
+            priority,
+            lockMs,
+            requeues,
+            isSuspect,
+            doublings,
+            opensGroup,
+            maxAttempts,
+            isLastAttempt,
+            record,
+            batch,
+          },
           found,
         );
       }

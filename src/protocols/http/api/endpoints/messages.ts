@@ -178,11 +178,16 @@ const receive = endpoint({
       throw new ApiError(401, 'the connection or the login ended during the wait');
     }
     if (call.request.connection !== undefined) call.request.connection.delivered += deliveries.length;
-    return shown(call, deliveries, ({ partition, offset, token, attempts, lockMs }) => ({
-      receipt: `${partition}-${offset}-${token}`,
-      attempts,
-      lockMs,
-    }));
+    return shown(
+      call,
+      deliveries,
+      ({ partition, offset, token, attempts, lockMs, maxAttempts, isLastAttempt = false }) => ({
+        receipt: `${partition}-${offset}-${token}`,
+        attempts,
+        lockMs,
+        ...(maxAttempts !== undefined && { maxAttempts: maxAttempts || null, isLastAttempt }),
+      }),
+    );
   },
 });
 

@@ -82,7 +82,14 @@ export const QueueTotals = Type.Object(
 
 export const Received = Type.Object({
   messages: Type.Array(
-    Type.Object({ ...StoredRecord.properties, receipt: Type.String(), attempts: Count, lockMs: Count }),
+    Type.Object({
+      ...StoredRecord.properties,
+      receipt: Type.String(),
+      attempts: Count,
+      lockMs: Count,
+      maxAttempts: Type.Optional(Type.Union([Count, Type.Null()], { description: 'Null: no limit.' })),
+      isLastAttempt: Type.Optional(Type.Boolean({ description: 'Whether a retry would dead-letter it.' })),
+    }),
   ),
 });
 
