@@ -38,7 +38,7 @@ export const STATE_KINDS = {
     label: 'groups and offsets',
     share: 0.15,
     // `record`: of a group, a member or a share partition. `topic`: each one in which a group has offsets.
-    costs: { group: 1400, topic: 300, offset: 380, character: 2, record: 600, recordByte: 5 },
+    costs: { group: 1900, topic: 300, offset: 380, character: 2, record: 600, recordByte: 5 },
     remedy: 'delete unused groups',
   },
   producers: {
