@@ -84,6 +84,16 @@ export {
 } from './job-reports.ts';
 export type { AttemptError, ErrorDetails } from './job-reports.ts';
 export { buildReplayBatch, HISTORY_CAUSES, isReplayBatch, REPLAY_HEADER, replayedOffset } from './history.ts';
+export {
+  FINISHED_STATES,
+  finishedCounts,
+  finishedState,
+  isFinishedState,
+  LISTED_STATES,
+  PURGED_STATES,
+  UNFINISHED_STATES,
+} from './job-states.ts';
+export type { FinishedState, ListedState, PurgedState } from './job-states.ts';
 export { partitionKey } from './partition-key.ts';
 export { isoTime } from './iso-time.ts';
 export {

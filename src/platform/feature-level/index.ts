@@ -70,6 +70,8 @@ export const FeatureLevel = {
    * - The mark `forced` in a voters entry.
    * - Metadata: `eligible_directory` in a partition's lossy replicas.
    * - The header `flotilla-half-nonce`, which is part of a half message's id.
+   * - Queues: the note `finished/purged`. Calls: `job-page`, `count-finished`, `purge-finished`, `change-jobs`, the `only` of
+   *   `bulk-step`, and the `tag`, `origins` and `appendedBefore` of `browse`.
    */
   V9: 9,
 } as const;

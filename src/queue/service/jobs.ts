@@ -2,8 +2,8 @@
 import type * as engine from '../engine/index.ts';
 import type { StoredMessage } from './messages.ts';
 
-interface Job extends engine.JobStatus {
-  /** Set for an unfinished message, unless the query waits. */
+export interface Job extends engine.JobStatus {
+  /** Set for an unfinished message and for one in the history, unless the query waits. */
   readonly message: StoredMessage | null;
   readonly dueAt: number | null;
 }
@@ -11,5 +11,6 @@ interface Job extends engine.JobStatus {
 export interface Jobs {
   /** The leader's `queue.results.ms`; null if it is not set. */
   readonly resultsMs: number | null;
+  /** They may stop early, after 4 MiB. */
   readonly jobs: readonly Job[];
 }

@@ -28,7 +28,12 @@ export type Selection = { readonly offset: number } | { readonly state: MessageS
 
 type KickRequest = SubscriptionRef & { readonly offset: number };
 type BulkRef = SubscriptionRef & { readonly action: engine.BulkAction };
-type BulkStep = BulkRef & { readonly id: number; readonly run: string; readonly from: engine.BulkPosition };
+type BulkStep = BulkRef & {
+  readonly id: number;
+  readonly run: string;
+  readonly from: engine.BulkPosition;
+  readonly only?: engine.PurgeFilter | undefined;
+};
 
 const isText: RequestCheck = (value) => typeof value === 'string';
 const BULK_REF = {
@@ -230,8 +235,8 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     ),
     bulkStep: onSubscription<BulkStep, engine.BulkPosition | 'other'>(
       'bulk-step',
-      (found, { action, id, run, from }: BulkStep) =>
-        found.id === id ? found.bulk.step(action, run, from) : Promise.resolve('other'),
+      (found, { action, id, run, from, only }: BulkStep) =>
+        found.id === id ? found.bulk.step(action, run, from, only) : Promise.resolve('other'),
       (_found, { action }) => action === 'purge',
     ),
     pause: onSubscription('pause', (subscription, { durationMs }) => {
@@ -240,7 +245,7 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     }),
     jobs: onSubscription<SubscriptionRef & engine.JobQuery, Jobs>(
       'jobs',
-      readJobs,
+      (found, query) => readJobs(queues(), found, query),
       (found, query) => found?.isDamaged(query) === true,
     ),
     peek: onSubscription<SubscriptionRef & Selection, PeekedMessage[]>('peek', peek, () => true),

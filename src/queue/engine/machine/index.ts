@@ -49,3 +49,5 @@ export { SetMap } from './set-map.ts';
 export { TimeHeap, UNLISTED } from './time-heap.ts';
 export type { Timed } from './time-heap.ts';
 export type { ReturningMessage, ReturnReason } from './returning.ts';
+export { linePage } from './line-page.ts';
+export type { OffsetPage, PagedState, PagePosition } from './line-page.ts';

@@ -346,6 +346,7 @@ export class SubscriptionMachine extends SubscriptionView {
     cause: Cause,
     runsMax = STEPS_MAX,
     stuck?: (run: Run) => readonly number[],
+    appendedBefore = Infinity,
   ): { readonly count: number; readonly next: number | null } {
     let count = 0;
     let steps = runsMax;
@@ -354,7 +355,7 @@ export class SubscriptionMachine extends SubscriptionView {
       steps -= 1;
       if (run.state === 'forwarding' && stuck !== undefined)
         count += this.move(stuck(run), ['forwarding'], 'done', cause).length;
-      if (!states.includes(run.state)) continue;
+      if (!states.includes(run.state) || run.appendedAt >= appendedBefore) continue;
       if (run.state === 'acquired' && this.locks.hasPinned) {
         const offsets = Array.from({ length: run.last - run.first + 1 }, (_each, at) => run.first + at);
         count += this.move(offsets, states, 'done', cause).filter((outcome) => outcome === 'ok').length;

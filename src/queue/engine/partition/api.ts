@@ -5,7 +5,7 @@
  * this node lost the partition first; the effect may then have been committed or not. No promise rejects.
  */
 import type { LogRecord } from '../../../../storage/batch/index.ts';
-import type { AttemptError } from '../../../message/index.ts';
+import type { AttemptError, FinishedState } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import type { LastingDamage } from '../../../replication/repair/index.ts';
@@ -22,7 +22,10 @@ import type {
   MachineConsumerOptions,
   MessageInfo,
   MessageState,
+  OffsetPage,
   Outcome,
+  PagedState,
+  PagePosition,
   Receipt,
   ReturningMessage,
   Settlement,
@@ -31,7 +34,7 @@ import type {
   SubscriptionStats,
 } from '../machine/index.ts';
 import type { BulkSteps } from './bulk-api.ts';
-import type { JobQuery, JobStatus } from './job-status.ts';
+import type { EndedPage, JobQuery, JobStatus } from './job-status.ts';
 import type { SealableLeader } from './seal.ts';
 import type { DeliveryMemory } from './delivery-memory.ts';
 import type { ForwardCheck } from './forward-check.ts';
@@ -175,6 +178,10 @@ export interface Subscription {
   next(state: MessageState, count: number): readonly MessageInfo[];
   /** By offset, from `from`. Null lists all states. */
   list(state: MessageState | null, from: number, count: number): readonly MessageInfo[];
+  /** The same order as `next`, from any position. */
+  page(state: PagedState, from: PagePosition, count: number): OffsetPage;
+  /** The kept outcomes in one state below the offset `before`, until they cover `count` messages. */
+  outcomes(state: FinishedState, before: number, count: number): Promise<EndedPage | null>;
   /** The unfinished ones among `offsets` with their records, in the same order. The first may exceed `bytesMax`. */
   peek(offsets: readonly number[], bytesMax?: number): Promise<readonly PeekedMessage[] | null>;
   /** The committed state and reports of messages, finished or not. It may stop early, after 4 MiB. */

@@ -1,4 +1,6 @@
 /** The steps of a purge or a kick on one partition. Like other calls, they resolve to null if leadership was lost. */
+import type { MessageState } from '../machine/index.ts';
+
 export type BulkAction = 'purge' | 'buried' | 'delayed';
 
 /** A run passes the offsets from 0 to `end`. A kick of buried messages follows their line, and only says when it is done. */
@@ -9,6 +11,14 @@ export interface BulkPosition {
   readonly count: number;
   /** The highest count of a kick. */
   readonly max: number;
+}
+
+/** Narrows a purge. */
+export interface PurgeFilter {
+  /** Null: all that a purge takes. */
+  readonly state: MessageState | null;
+  /** An append time. */
+  readonly before: number;
 }
 
 export interface BulkStart {
@@ -32,5 +42,5 @@ export interface BulkSteps {
   /** Changes nothing. Resolves once the end is committed, since a later leader could otherwise reuse offsets below it. */
   begin(action: BulkAction): Promise<BulkStart | null>;
   /** Goes on from `from`, or from where `run` has come if that is further. */
-  step(action: BulkAction, run: string, from: BulkPosition): Promise<BulkPosition | null>;
+  step(action: BulkAction, run: string, from: BulkPosition, only?: PurgeFilter): Promise<BulkPosition | null>;
 }

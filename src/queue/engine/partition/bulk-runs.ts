@@ -11,7 +11,7 @@ import type { Pager } from '../index-store/index.ts';
 import { UNDECIDED_OWNER } from '../machine/index.ts';
 import type { Cause, MessageState, Run, SubscriptionMachine } from '../machine/index.ts';
 import type { Subscription } from './api.ts';
-import type { BulkAction, BulkPosition, BulkStart, BulkSteps, ForwardingStatus } from './bulk-api.ts';
+import type { BulkAction, BulkPosition, BulkStart, BulkSteps, ForwardingStatus, PurgeFilter } from './bulk-api.ts';
 import { kickDelayed } from './delayed-kick.ts';
 import type { KickProgress } from './delayed-kick.ts';
 import { notedProgress, noteProgress } from './run-notes.ts';
@@ -67,11 +67,11 @@ export class BulkRuns implements BulkSteps {
     return !subscription.closed && (await leader.confirmLeadership(subscription.id)) ? start : null;
   }
 
-  async step(action: BulkAction, run: string, from: BulkPosition): Promise<BulkPosition | null> {
+  async step(action: BulkAction, run: string, from: BulkPosition, only?: PurgeFilter): Promise<BulkPosition | null> {
     const { leader, subscription } = this.#host;
     const { end, max } = from;
     if (action === 'purge' && !(await this.#untilDecided(end))) return null;
-    const stuck = action === 'purge' ? await this.#stuck() : undefined;
+    const stuck = action === 'purge' && only === undefined ? await this.#stuck() : undefined;
     const deadline = leader.clock.now() + STEP_MS;
     const latest = (known: KickProgress): KickProgress => {
       const [next = -1, count = 0, dueAt, offset = 0, missing = 0] = notedProgress(subscription, run) ?? [];
@@ -82,7 +82,7 @@ export class BulkRuns implements BulkSteps {
     for (let slices = 1; ; slices += 1) {
       position = latest(position);
       if (position.next < end)
-        position = action === 'purge' ? this.#purge(position, stuck) : this.#kick(position, action);
+        position = action === 'purge' ? this.#purge(position, stuck, only) : this.#kick(position, action);
       const { next, count, cutoff = [] } = position;
       noteProgress(subscription, run, [next, count, ...cutoff]);
       if (!(await this.#commit())) return null;
@@ -100,14 +100,24 @@ export class BulkRuns implements BulkSteps {
     return position.count;
   }
 
-  #discard(from: BulkPosition, states: readonly MessageState[], cause: Cause, stuck?: Stuck): BulkPosition {
+  #discard(
+    from: BulkPosition,
+    states: readonly MessageState[],
+    cause: Cause,
+    stuck?: Stuck,
+    before?: number,
+  ): BulkPosition {
     const { next, end, count } = from;
-    const slice = this.#host.change((machine) => machine.discard(next, end, states, cause, SLICE_RUNS, stuck));
+    const slice = this.#host.change((machine) => machine.discard(next, end, states, cause, SLICE_RUNS, stuck, before));
     return { ...from, next: slice.next ?? end, count: count + slice.count };
   }
 
-  #purge(from: BulkPosition, stuck: Stuck | undefined): BulkPosition {
+  #purge(from: BulkPosition, stuck: Stuck | undefined, only: PurgeFilter | undefined): BulkPosition {
     this.#host.leader.useFloor();
+    if (only !== undefined) {
+      const states = WAITING.filter((state) => state === (only.state ?? state));
+      return this.#discard(from, states, 'purged', undefined, only.before);
+    }
     return this.#discard(from, WAITING, 'purged', stuck);
   }
 

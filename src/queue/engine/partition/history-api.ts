@@ -1,7 +1,9 @@
 /** The history of a led partition as its users on the same node see it. A call gives null if the subscription is not served. */
 import type { LogRecord, NewRecord } from '../../../../storage/batch/index.ts';
+import type { FinishedState } from '../../../message/index.ts';
 import type { PartitionRefusal } from '../../../partition/index.ts';
 import type { Cause, FinishedRun, HistoryPosition } from '../machine/index.ts';
+import type { EndedPage } from './job-status.ts';
 
 export interface FinishedMessage extends Pick<
   FinishedRun,
@@ -21,6 +23,11 @@ export interface HistoryPage {
   readonly messages: readonly FinishedMessage[];
   /** The last position that was examined; null at the end. */
   readonly rest: HistoryPosition | null;
+}
+
+export interface HistoryRead {
+  readonly messages: readonly FinishedMessage[];
+  readonly isCut: boolean;
 }
 
 export interface ReplayRange extends HistoryFilter {
@@ -54,6 +61,12 @@ export interface PartitionHistory {
     max: number,
     bytesMax: number,
   ): Promise<HistoryPage | null>;
+  /** Those of these messages that it has, in the same order. `isCut`: it stopped at `bytesMax`, which the first may exceed. */
+  find(group: string, offsets: readonly number[], bytesMax: number): Promise<HistoryRead | null>;
+  /** Its runs in one state before a position, until they cover `count` messages. It reads no records. */
+  runs(group: string, state: FinishedState, before: HistoryPosition, count: number): EndedPage | null;
+  /** Hides the history and the outcomes of the jobs in this state that were finished before `time`. */
+  purge(group: string, state: FinishedState, time: number): Promise<boolean>;
   /** Replays one batch, in the order of the offsets, and resolves once it is committed. Repeating a call doubles nothing. */
   replay(group: string, range: ReplayRange, copy: Copier): Promise<ReplayOutcome | null>;
   /**

@@ -10,9 +10,9 @@ export type {
   QueueObserver,
   Subscription,
 } from './api.ts';
-export type { BulkAction, BulkPosition, BulkStart } from './bulk-api.ts';
+export type { BulkAction, BulkPosition, BulkStart, PurgeFilter } from './bulk-api.ts';
 export { notedProgress, noteProgress } from './run-notes.ts';
-export type { JobQuery, JobStatus } from './job-status.ts';
+export type { EndedPage, JobQuery, JobStatus } from './job-status.ts';
 export { rejectsWhenFull, resultsMsOf, subscriptionPolicy } from './policy.ts';
 export { bytesMaxOf, messageBytes, PATH_MAX } from './forward-check.ts';
 export { NodeQueueEngine } from './node-queue-engine.ts';

@@ -1,6 +1,6 @@
 /** The question and the answer when a message is looked up by its id, whether it is finished or not. */
 import type { AttemptError } from '../../../message/index.ts';
-import type { Cause, MessageState } from '../machine/index.ts';
+import type { Cause, MessageState, PagePosition } from '../machine/index.ts';
 
 export interface JobQuery {
   readonly offsets: readonly number[];
@@ -21,4 +21,18 @@ export interface JobStatus {
   /** As the worker sent them. */
   readonly progress: Uint8Array | null;
   readonly result: Uint8Array | null;
+}
+
+/** Consecutive messages that were finished together. */
+export interface EndedRun {
+  readonly first: number;
+  readonly last: number;
+  readonly finishedAt: number;
+}
+
+/** Newest first. It may be short or empty before the end. */
+export interface EndedPage {
+  readonly runs: readonly EndedRun[];
+  /** Null at the end. */
+  readonly next: PagePosition | null;
 }

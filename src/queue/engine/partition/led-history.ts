@@ -6,7 +6,8 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { NewRecord } from '../../../../storage/batch/index.ts';
-import { buildReplayBatch } from '../../../message/index.ts';
+import { buildReplayBatch, FINISHED_STATES, finishedState } from '../../../message/index.ts';
+import type { FinishedState } from '../../../message/index.ts';
 import type { ProduceOutcome } from '../../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { FinishedRun, History, HistoryPosition } from '../machine/index.ts';
@@ -20,13 +21,16 @@ import type {
   FinishedMessage,
   HistoryFilter,
   HistoryPage,
+  HistoryRead,
   PartitionHistory,
   ReplayOutcome,
   ReplayRange,
 } from './history-api.ts';
+import type { EndedPage } from './job-status.ts';
 import type { LedSubscription, SubscriptionHost } from './led-subscription.ts';
 import { applyEntry } from './partition-state.ts';
 import type { PartitionState } from './partition-state.ts';
+import { isPurged, purgedBefore, purgedNote } from './purged-jobs.ts';
 import { notedProgress, noteProgress } from './run-notes.ts';
 
 /** Runs that one control record forgets, and that one call examines. */
@@ -59,10 +63,18 @@ export interface HistoryHost extends SubscriptionHost {
 type Candidate = readonly [offset: number, run: FinishedRun];
 type Copy = readonly [offset: number, record: Omit<NewRecord, 'timestamp'>];
 
+type IsKept = (run: FinishedRun) => boolean;
+
+function matches({ finishedAt, cause }: FinishedRun, { from, to, causes }: HistoryFilter): boolean {
+  return finishedAt >= from && finishedAt <= to && causes.includes(cause);
+}
+
 function notedExpiry({ notes }: LedSubscription): number {
   const note = notes.get(EXPIRED_NOTE);
   return note === undefined ? -Infinity : Number(Buffer.from(note).toString());
 }
+
+const stateOf = ({ cause, forwardCause }: FinishedRun): FinishedState => finishedState(forwardCause ?? cause);
 
 export class LedHistory implements PartitionHistory {
   readonly #leader: HistoryHost;
@@ -108,11 +120,11 @@ export class LedHistory implements PartitionHistory {
     const subscription = this.#leader.subscription(group);
     const candidates: Candidate[] = [];
     let rest: HistoryPosition | null = before.time > filter.to ? { time: filter.to + 1, offset: 0 } : before;
-    const isScanned = this.#with(subscription, (history, keptFrom) => {
+    const isScanned = this.#with(subscription, (history, keptFrom, isKept) => {
       for (let runs = 0; rest !== null && runs < SCAN_RUNS_MAX && candidates.length < max; runs += 1) {
         const run = history.before(rest);
         if (run === null || run.finishedAt < Math.max(filter.from, keptFrom)) rest = null;
-        else if (!this.#matches(run, filter, keptFrom)) rest = { time: run.finishedAt, offset: run.first };
+        else if (!isKept(run) || !matches(run, filter)) rest = { time: run.finishedAt, offset: run.first };
         else {
           const first = Math.max(run.first, run.last - (max - candidates.length) + 1);
           for (let offset = run.last; offset >= first; offset -= 1) candidates.push([offset, run]);
@@ -128,6 +140,49 @@ export class LedHistory implements PartitionHistory {
       messages: read.messages,
       rest: last === undefined ? rest : { time: last.finishedAt, offset: last.record.offset },
     };
+  }
+
+  async find(group: string, offsets: readonly number[], bytesMax: number): Promise<HistoryRead | null> {
+    const candidates = this.#with(this.#leader.subscription(group), (history, _keptFrom, isKept) =>
+      offsets.flatMap((offset): Candidate[] => {
+        const run = history.at(offset);
+        return run !== null && isKept(run) ? [[offset, run]] : [];
+      }),
+    );
+    if (candidates?.length === 0) return { messages: [], isCut: false };
+    const read = candidates && (await this.#read(candidates, bytesMax));
+    return read !== null && (await this.#leader.commit()) ? read : null;
+  }
+
+  runs(group: string, state: FinishedState, before: HistoryPosition, count: number): EndedPage | null {
+    const subscription = this.#leader.subscription(group);
+    const purgedTime = subscription === null ? 0 : purgedBefore(subscription, state);
+    return this.#with(subscription, (history, keptFrom, isKept) => {
+      const runs: FinishedRun[] = [];
+      let [rest, left] = [before, count];
+      for (let steps = 0; steps < SCAN_RUNS_MAX && left > 0; steps += 1) {
+        const run = history.before(rest);
+        if (run === null || run.finishedAt < Math.max(keptFrom, purgedTime)) return { runs, next: null };
+        rest = { time: run.finishedAt, offset: run.first };
+        if (stateOf(run) !== state || !isKept(run)) continue;
+        runs.push(run);
+        left -= run.last - run.first + 1;
+      }
+      return { runs, next: [rest.time, rest.offset] };
+    });
+  }
+
+  purge(group: string, state: FinishedState, time: number): Promise<boolean> {
+    const leader = this.#leader;
+    const subscription = leader.subscription(group);
+    const newest = this.newestTime(group);
+    if (subscription === null || newest === null) return Promise.resolve(false);
+    leader.useFloor();
+    subscription.putNote(...purgedNote(subscription, state, [time, leader.partition.logEnd]));
+    // What is purged in every state expires now, which frees its space.
+    const expiry = Math.min(newest + 1, ...FINISHED_STATES.map((each) => purgedBefore(subscription, each)));
+    if (expiry > Math.max(1, notedExpiry(subscription))) subscription.putNote(EXPIRED_NOTE, Buffer.from(`${expiry}`));
+    return subscription.commit();
   }
 
   replay(group: string, range: ReplayRange, copy: Copier): Promise<ReplayOutcome | null> {
@@ -207,20 +262,19 @@ export class LedHistory implements PartitionHistory {
     return historyMs === 0 ? Infinity : Math.max(this.#leader.clock.wallNow() - historyMs, notedExpiry(subscription));
   }
 
-  /** On a topic with subscriptions, retention may have deleted the records. */
-  #matches(
-    { finishedAt, cause, location }: FinishedRun,
-    { from, to, causes }: HistoryFilter,
-    keptFrom: number,
-  ): boolean {
-    const isInRange = finishedAt >= Math.max(from, keptFrom) && finishedAt <= to;
-    return isInRange && causes.includes(cause) && location >= this.#leader.partition.logStart;
-  }
-
-  #with<T>(subscription: LedSubscription | null, use: (history: History, keptFrom: number) => T): T | null {
+  #with<T>(
+    subscription: LedSubscription | null,
+    use: (history: History, keptFrom: number, isKept: IsKept) => T,
+  ): T | null {
     if (subscription === null || subscription.closed) return null;
+    const keptFrom = this.#keptFrom(subscription);
+    // On a topic with subscriptions, retention may have deleted the records.
+    const isKept: IsKept = (run) =>
+      run.finishedAt >= keptFrom &&
+      run.location >= this.#leader.partition.logStart &&
+      !isPurged(subscription, stateOf(run), run.first, run.finishedAt);
     return unlessDamaged<T | null>(
-      () => use(subscription.stored.state.history, this.#keptFrom(subscription)),
+      () => use(subscription.stored.state.history, keptFrom, isKept),
       (error) => {
         this.#leader.onDamage(error);
         return null;
@@ -249,10 +303,7 @@ export class LedHistory implements PartitionHistory {
   }
 
   /** `isCut`: it stopped at `bytesMax`. Leaves out what has been deleted from the log meanwhile. */
-  async #read(
-    candidates: readonly Candidate[],
-    bytesMax: number,
-  ): Promise<{ readonly messages: readonly FinishedMessage[]; readonly isCut: boolean } | null> {
+  async #read(candidates: readonly Candidate[], bytesMax: number): Promise<HistoryRead | null> {
     const { reader, partition, memory, clock } = this.#leader;
     const reservation = await memory.reserve(0, Math.min(bytesMax, memory.shareMax));
     const held = new HeldMessages<FinishedMessage & { batch: Uint8Array }>();
@@ -277,7 +328,7 @@ export class LedHistory implements PartitionHistory {
   }
 
   /** Adds the next messages of the range to `candidates`. Returns where to continue; the end of the range if nothing is left. */
-  #scan(history: History, keptFrom: number, range: ReplayRange, candidates: Candidate[]): number {
+  #scan(history: History, isKept: IsKept, range: ReplayRange, candidates: Candidate[]): number {
     const { end, max, offsets } = range;
     let next = range.start;
     for (let runs = 0; runs < SCAN_RUNS_MAX && candidates.length < max; runs += 1) {
@@ -286,7 +337,7 @@ export class LedHistory implements PartitionHistory {
       if (run === null || run.first >= end) return end;
       const first = Math.max(wanted, run.first);
       const last = Math.min(offsets === null ? run.last : wanted, end - 1);
-      if (!this.#matches(run, range, keptFrom) || first > last) next = last + 1;
+      if (!isKept(run) || !matches(run, range) || first > last) next = last + 1;
       else for (next = first; next <= last && candidates.length < max; next += 1) candidates.push([next, run]);
     }
     return next;
@@ -297,7 +348,9 @@ export class LedHistory implements PartitionHistory {
     if (leader.state.applied < this.#replayedEnd) return null;
     const subscription = leader.subscription(group);
     const candidates: Candidate[] = [];
-    const scanned = this.#with(subscription, (history, keptFrom) => this.#scan(history, keptFrom, range, candidates));
+    const scanned = this.#with(subscription, (history, _keptFrom, isKept) =>
+      this.#scan(history, isKept, range, candidates),
+    );
     // The copies have to follow the changes that finished their originals.
     if (subscription === null || scanned === null || !leader.flush()) return null;
     const read = await this.#read(candidates, REPLAY_BYTES_MAX);

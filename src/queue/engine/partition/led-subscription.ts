@@ -6,12 +6,13 @@ import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { eventTime, SMALL_WRITE_BYTES, Scheduler } from '../../../../storage/index.ts';
 import type { Clock, WorkBudget } from '../../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter, filterHeaders } from '../../../message/index.ts';
+import type { FinishedState } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { SubscriptionFlow } from '../flow/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import { CAUSE_CODES, hashOf, SetMap, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
+import { CAUSE_CODES, hashOf, linePage, SetMap, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
 import type {
   Cause,
   Change,
@@ -22,7 +23,10 @@ import type {
   MachineConsumer,
   MessageInfo,
   MessageState,
+  OffsetPage,
   Outcome,
+  PagedState,
+  PagePosition,
   Receipt,
   ReturningMessage,
   Settlement,
@@ -46,7 +50,7 @@ import { applyEntry } from './partition-state.ts';
 import type { StoredSubscription } from './partition-state.ts';
 import { PreparedSettlements } from './prepared-settlements.ts';
 import { ReportReader } from './report-reader.ts';
-import type { JobQuery, JobStatus } from './job-status.ts';
+import type { EndedPage, JobQuery, JobStatus } from './job-status.ts';
 import { ReportWriter } from './report-writer.ts';
 import { linkAllowance } from '../../../replication/rpc/index.ts';
 
@@ -365,6 +369,12 @@ export class LedSubscription implements Subscription {
   }
   list(state: MessageState | null, from: number, count: number): readonly MessageInfo[] {
     return this.#run((machine) => machine.list(state, from, count));
+  }
+  page(name: PagedState, from: PagePosition, count: number): OffsetPage {
+    return this.#run(({ state, policy }) => linePage(state, name, from, count, policy.order !== 'none'));
+  }
+  outcomes(state: FinishedState, before: number, count: number): Promise<EndedPage | null> {
+    return this.#host.flush() ? this.#reportReader.outcomes(state, before, count) : Promise.resolve(null);
   }
 
   async peek(offsets: readonly number[], bytesMax = Infinity): Promise<readonly PeekedMessage[] | null> {

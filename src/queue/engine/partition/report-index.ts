@@ -86,6 +86,14 @@ export class ReportIndex {
     return report !== null && report.first <= offset ? report : null;
   }
 
+  /** The last outcome that begins below `offset`. It may have expired. */
+  outcomeBefore(offset: number): StoredReport | null {
+    const straddling = this.outcome(offset);
+    if (straddling !== null && straddling.first < offset) return straddling;
+    const row = this.#rows.seekBefore(OUTCOMES, reportKey(offset, OUTCOME_SLOT));
+    return row && storedOf(row);
+  }
+
   /** The errors and progress of these messages. The index may be changed while iterating. */
   *attempts(first: number, last = first): Generator<StoredReport> {
     for (let row = this.#rows.seek(ATTEMPTS, reportKey(first, 0)); row !== null;) {

@@ -1,15 +1,15 @@
 /** Reads a subscription's reports from the log at its leader, and lets callers wait for outcomes. */
 import { millis } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
-import { boundedErrors } from '../../../message/index.ts';
-import type { AttemptError } from '../../../message/index.ts';
+import { boundedErrors, finishedState } from '../../../message/index.ts';
+import type { AttemptError, FinishedState } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import type { Cause } from '../machine/index.ts';
-import type { JobQuery, JobStatus } from './job-status.ts';
+import type { EndedPage, EndedRun, JobQuery, JobStatus } from './job-status.ts';
 import type { MessageReader } from './message-reader.ts';
 import type { StoredSubscription } from './partition-state.ts';
+import { isPurged } from './purged-jobs.ts';
 import type { StoredReport } from './report-index.ts';
 import { decodeOutcome, PROGRESS_SLOT } from './report-record.ts';
 
@@ -27,7 +27,7 @@ interface Located {
 }
 
 const RESPONSE_BYTES_MAX = 4 << 20;
-const DEAD_LETTER_CAUSES: readonly Cause[] = ['rejected', 'attempts', 'expired', 'overflow'];
+const SCAN_OUTCOMES_MAX = 1000;
 const NO_REPORTS = { finishedAt: null, errors: [], progress: null, result: null } as const;
 
 export class ReportReader {
@@ -96,6 +96,28 @@ export class ReportReader {
     return statuses;
   }
 
+  /** The outcomes in one state below the offset `before`, until they cover `count` messages. Null if the log cannot be read. */
+  async outcomes(state: FinishedState, before: number, count: number): Promise<EndedPage | null> {
+    const runs: EndedRun[] = [];
+    let [end, left] = [Math.min(before, this.#host.partition.logEnd), count];
+    for (let rows = 0; rows < SCAN_OUTCOMES_MAX && left > 0; rows += 1) {
+      const found = this.#guard(() => ({ report: this.#stored.reports.outcomeBefore(end) }));
+      if (found === null) return null;
+      const { report } = found;
+      if (report === null) return { runs, next: null };
+      const [first, last] = [report.first, Math.min(report.last, end - 1)];
+      end = first;
+      if (!this.#isLive(report)) continue;
+      const data = await this.#data(report);
+      if (data === null) return null;
+      const { cause, time } = decodeOutcome(data);
+      if (finishedState(cause) !== state || this.#isPurged(report, state, time)) continue;
+      runs.push({ first, last, finishedAt: time });
+      left -= last - first + 1;
+    }
+    return { runs, next: [end] };
+  }
+
   /** Whether one of these messages, or a report of one, lies in a hole that repairs have failed to fill. */
   isDamaged({ offsets, waitMs }: JobQuery): boolean {
     const { reader } = this.#host;
@@ -127,6 +149,11 @@ export class ReportReader {
   #isLive(report: StoredReport | null): boolean {
     if (report === null || report.location < this.#host.partition.logStart) return false;
     return report.expiresAt === 0 || report.expiresAt > this.#host.clock.wallNow();
+  }
+
+  /** An outcome without an expiry is still needed. */
+  #isPurged({ first, expiresAt }: StoredReport, state: FinishedState, finishedAt: number): boolean {
+    return expiresAt !== 0 && isPurged(this.#stored, state, first, finishedAt);
   }
 
   #attempts(offset: number): readonly StoredReport[] {
@@ -169,7 +196,8 @@ export class ReportReader {
     if (data === null || errors === null) return null;
     if (outcome === null || data === undefined) return { ...status, errors, progress: data ?? null };
     const { cause, attempts: count, time, results } = decodeOutcome(data);
-    const state = cause === 'acked' ? 'completed' : DEAD_LETTER_CAUSES.includes(cause) ? 'failed' : 'removed';
+    const state = finishedState(cause);
+    if (this.#isPurged(outcome, state, time)) return status;
     const result = results[status.offset - outcome.first] ?? null;
     return { ...status, state, cause, attempts: count, finishedAt: time, errors, result };
   }
