@@ -62,7 +62,8 @@ it.each([
     for (const id of [2, 3]) cluster.start(id, CURRENT_BUILD, SETTINGS);
     await cluster.healthy();
     const cli = cluster.succeeding(CURRENT_BUILD);
-    expect(await cli('explain cluster')).toContain('The last rescue has finished');
+    // The cluster is healthy before the controller has recorded the end of the rescue.
+    await expect.poll(() => cli('explain cluster'), { timeout: 60_000 }).toContain('The last rescue has finished');
     // kafkajs fails a transaction whose coordinator moves before the commit.
     await cli('config set cluster auto.leader.rebalance.enable=false');
     await verifySample(cluster.brokers);
