@@ -42,6 +42,7 @@ export type * from './api/jobs/result-types.ts';
 export { BulkSendError } from './api/jobs/bulk-send-error.ts';
 export type * from './api/topics/topic-types.ts';
 export type * from './api/jobs/transaction-types.ts';
+export type * from './api/jobs/worker-types.ts';
 export { ClientError };
 
 const REQUEST_TIMEOUT_MS = 5000;

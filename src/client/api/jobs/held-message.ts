@@ -41,6 +41,7 @@ export interface Holder {
   readonly settle: Settle;
   /** Hears of a failed settlement, so one that nobody awaits need not end the process. */
   readonly onFailure?: (error: ClientError, message: HeldMessage) => void;
+  onLockLost?(message: HeldMessage): void;
   /** Null if it has given the message back. */
   ackOf(received: ReceivedMessage, result: Uint8Array | undefined): CommitAck | null;
   onCommitted?(received: ReceivedMessage, ack: CommitAck, node: number): void;
@@ -69,9 +70,8 @@ function optionOf(options: unknown, field: 'result' | 'error'): unknown {
 }
 
 /** `catch((error) => job.reject(error))` passes the error itself. */
-function reportedError(options: unknown): Report | undefined {
-  const error = options instanceof Error ? options : optionOf(options, 'error');
-  return error === undefined ? undefined : describeError(error);
+function errorOf(options: unknown): unknown {
+  return options instanceof Error ? options : optionOf(options, 'error');
 }
 
 function settledMeanwhile(id: string): CommitError {
@@ -125,6 +125,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   /** The handler has read a true `lockLost`, or got false from `renew` or `progress`. */
   #sawLockLost = false;
   #settledBy: SettleAction | null = null;
+  #settledWith: unknown;
   readonly #received: ReceivedMessage;
   readonly #holder: Holder;
   #transaction: JobTransaction | null = null;
@@ -161,6 +162,11 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   /** The latest one that acknowledges it. */
   get transaction(): Readonly<JobTransaction> | null {
     return this.#transaction;
+  }
+
+  /** The result or the error that the handler passed when it settled the message. */
+  get settledWith(): unknown {
+    return this.#settledWith;
   }
 
   belongsTo(host: object): boolean {
@@ -259,18 +265,19 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     if (this.#isLockLost || this.#transaction?.state === 'committing') return;
     this.#isLockLost = true;
     this.abort(new JobAbortedError('lock-lost', 'the lock of the job expired, or the job was cancelled'));
+    this.#holder.onLockLost?.(this);
   }
 
   ack(options?: { readonly result?: unknown }): Promise<boolean> {
     const result = optionOf(options, 'result');
     const report = result === undefined ? undefined : this.#holder.host.values.report(this.topic, 'result', result);
-    return this.#result ?? this.#settled(this.#send('ack', undefined, report));
+    return this.#result ?? this.#settled(this.#send('ack', undefined, report), result);
   }
 
   retry(options: { readonly delay?: Duration; readonly error?: unknown } = {}): Promise<boolean> {
     checkOptions('retry', options, ['delay', 'error']);
     const delayMs = options.delay === undefined ? undefined : milliseconds('delay', options.delay);
-    return this.#result ?? this.#settled(this.#send('retry', delayMs, reportedError(options)));
+    return this.#result ?? this.#fail('retry', delayMs, errorOf(options));
   }
 
   postpone(delay: Duration): Promise<boolean> {
@@ -280,11 +287,11 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   reject(options?: { readonly error?: unknown }): Promise<boolean> {
-    return this.#result ?? this.#settled(this.#send('reject', undefined, reportedError(options)));
+    return this.#result ?? this.#fail('reject', undefined, errorOf(options));
   }
 
   bury(options?: { readonly error?: unknown }): Promise<boolean> {
-    return this.#result ?? this.#settled(this.#send('bury', undefined, reportedError(options)));
+    return this.#result ?? this.#fail('bury', undefined, errorOf(options));
   }
 
   async renew(): Promise<boolean> {
@@ -312,7 +319,12 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     return next.stored;
   }
 
-  #settled(result: Promise<boolean>): Promise<boolean> {
+  #fail(action: SettleAction, delayMs: number | undefined, error: unknown): Promise<boolean> {
+    return this.#settled(this.#send(action, delayMs, error === undefined ? undefined : describeError(error)), error);
+  }
+
+  #settled(result: Promise<boolean>, value?: unknown): Promise<boolean> {
+    this.#settledWith = value;
     const { onFailure } = this.#holder;
     if (onFailure !== undefined)
       result.catch((error: unknown) => {

@@ -12,14 +12,12 @@ const EXTRA_MAX = 4096;
 const EXTRA_BYTES_MAX = 16 << 20;
 
 export class AdaptivePrefetch {
-  readonly #concurrency: number;
   #since: number;
   #count = 0;
   #bytes = 0;
   #lastWindow = 0;
 
-  constructor(concurrency: number, now: number) {
-    this.#concurrency = concurrency;
+  constructor(now: number) {
     this.#since = now;
   }
 
@@ -28,7 +26,7 @@ export class AdaptivePrefetch {
     this.#bytes += bytes;
   }
 
-  current(now: number, roundTripMs: number): number {
+  current(concurrency: number, now: number, roundTripMs: number): number {
     const windowMs = Math.min(WINDOW_MAX_MS, Math.max(WINDOW_MIN_MS, ROUND_TRIPS * roundTripMs));
     const affordable = (EXTRA_BYTES_MAX * this.#count) / Math.max(1, this.#bytes);
     const elapsed = now - this.#since;
@@ -36,6 +34,6 @@ export class AdaptivePrefetch {
     if (elapsed >= windowMs) [this.#lastWindow, this.#since, this.#count, this.#bytes] = [thisWindow, now, 0, 0];
     const extra = Math.max(this.#lastWindow, thisWindow);
     // Powers of two keep the value steady.
-    return Math.min(QUEUE_LIMITS.messages, this.#concurrency + (extra < 1 ? 0 : 2 ** Math.floor(Math.log2(extra))));
+    return Math.min(QUEUE_LIMITS.messages, concurrency + (extra < 1 ? 0 : 2 ** Math.floor(Math.log2(extra))));
   }
 }

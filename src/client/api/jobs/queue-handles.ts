@@ -15,7 +15,7 @@ import { sourceName } from '../../queue/queue-requests.ts';
 import type { QueueSource } from '../../queue/queue-requests.ts';
 import { receiveWithin } from '../../queue/queue-route.ts';
 import { Settler } from '../../queue/settler.ts';
-import { handlerModule, THREADS_MAX } from '../../threads/thread-pool.ts';
+import { handlerModule } from '../../threads/thread-pool.ts';
 import {
   checkFunction,
   checkOptions,
@@ -65,10 +65,11 @@ import type { Schedule, When } from './schedule-types.ts';
 import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
 import type { ScheduleTarget } from './schedules.ts';
 import { sendBulk } from './send-bulk.ts';
-import type { ErrorListener, Handler, Runner, Sent } from '../topics/topic-types.ts';
+import type { ErrorListener, Handler, Sent } from '../topics/topic-types.ts';
 import type { FindTracer } from './tracing.ts';
 import type { UnreadMessages } from './unread-messages.ts';
-import { QueueWorker } from './worker.ts';
+import type { JobWorker } from './worker-types.ts';
+import { concurrencyMax, QueueWorker } from './worker.ts';
 
 /** What the handles of one client share. */
 export interface QueueContext extends TaskHost {
@@ -84,7 +85,7 @@ export interface QueueContext extends TaskHost {
   readonly beginSettling: () => () => void;
   readonly onError: ErrorListener;
   readonly findTracer: FindTracer;
-  start(create: () => BackgroundTask): Runner;
+  start<Task extends BackgroundTask>(create: () => Task): Task;
 }
 
 const SEND_OPTIONS = [
@@ -195,14 +196,14 @@ class SourceHandle implements Receiver {
     this.#holder = { host: context, settle, ackOf };
   }
 
-  work(handler: Handler<QueueMessage> | URL, options: WorkOptions = {}): Runner {
-    const isInline = typeof handler === 'function';
+  work(handler: Handler<QueueMessage> | URL, options: WorkOptions = {}): JobWorker<QueueMessage> {
     checkOptions('work', options, ['concurrency', 'prefetch', 'orderBy', 'lock', 'timeout', 'onError']);
     const { concurrency = 1, prefetch, orderBy, onError = this.context.onError } = options;
+    const code = typeof handler === 'function' ? handler : handlerModule(handler, this.context.kafka.ports);
     const plan = {
       source: this.#source,
-      handler: isInline ? handler : handlerModule(handler, this.context.kafka.ports),
-      concurrency: integer('concurrency', concurrency, 1, isInline ? QUEUE_LIMITS.messages : THREADS_MAX),
+      handler: code,
+      concurrency: integer('concurrency', concurrency, 1, concurrencyMax(code)),
       prefetch: prefetch === undefined ? undefined : integer('prefetch', prefetch, concurrency, QUEUE_LIMITS.messages),
       lockMs: durationWithin('lock', options.lock),
       timeoutMs: durationWithin('timeout', options.timeout),

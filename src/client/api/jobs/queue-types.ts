@@ -4,15 +4,8 @@ import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
 import type { FlowOptions, Pausable, RetryOptions } from './flow-types.ts';
 import type { AttemptError, JobRef, Results } from './result-types.ts';
 import type { ScheduledRun, Scheduling, TimingOptions } from './schedule-types.ts';
-import type {
-  Duration,
-  ErrorListener,
-  Message,
-  MessageHeaders,
-  Runner,
-  Sent,
-  TopicOptions,
-} from '../topics/topic-types.ts';
+import type { Duration, ErrorListener, Message, MessageHeaders, Sent, TopicOptions } from '../topics/topic-types.ts';
+import type { JobWorker } from './worker-types.ts';
 
 /** What happens to the messages of a queue or subscription. Options that are left out keep their current value. */
 export interface PolicyOptions extends FlowOptions {
@@ -127,6 +120,8 @@ export interface QueueMessage<Data = unknown, Result = unknown> extends Message 
   progress(value: unknown): Promise<boolean>;
 }
 
+export type Worker<Data = unknown, Result = unknown> = JobWorker<QueueMessage<Data, Result>, Result>;
+
 export interface WorkOptions {
   /** Handlers that run at once. Default: 1. */
   readonly concurrency?: number | undefined;
@@ -206,7 +201,7 @@ export interface BulkMessage<Data = unknown> {
 export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls, Pausable, Results<Data, Result> {
   readonly name: string;
   /** Runs the default export of a module in worker threads, one for each running job. The `timeout` ends the thread. */
-  work(module: URL, options?: WorkOptions): Runner;
+  work(module: URL, options?: WorkOptions): Worker<Data, Result>;
   /**
    * A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered.
    * One that has settled its message itself returns nothing.
@@ -214,7 +209,7 @@ export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls
   work(
     handler: (job: QueueMessage<Data, Result>) => Result | void | PromiseLike<Result | void>,
     options?: WorkOptions,
-  ): Runner;
+  ): Worker<Data, Result>;
   /** Locks messages for the caller to settle. Their locks are not renewed automatically. */
   receive(options?: ReceiveOptions): Promise<QueueMessage<Data, Result>[]>;
   /** Discards a waiting message, such as a delayed one. False if it is finished or, without `running`, a worker holds it. */

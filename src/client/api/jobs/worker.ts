@@ -12,6 +12,8 @@
  * When the handlers slow down, the next poll lowers the prefetch, and the worker then returns the waiting messages beyond it.
  */
 import { millis } from '../../../../raft/index.ts';
+import { QUEUE_LIMITS } from '../../../kafka-wire/index.ts';
+import { decodeReport } from '../../../message/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { BrokerLink } from '../../broker-link.ts';
 import { ClientError } from '../../client-error.ts';
@@ -28,8 +30,9 @@ import type { ConsumerSession, PendingSettlement, Report, SettleOutcome } from '
 import { describeError } from '../../queue/thrown-error.ts';
 import { WorkerResults } from '../../queue/worker-results.ts';
 import { THREAD_LOST } from '../../threads/handler-thread.ts';
-import { ThreadPool } from '../../threads/thread-pool.ts';
+import { ThreadPool, THREADS_MAX } from '../../threads/thread-pool.ts';
 import type { HandlerModule } from '../../threads/thread-pool.ts';
+import { integer } from '../arguments.ts';
 import { BackgroundTask } from '../background-task.ts';
 import type { TaskHost } from '../background-task.ts';
 import { HeldMessage } from './held-message.ts';
@@ -40,9 +43,11 @@ import { AdaptivePrefetch } from './prefetch.ts';
 import type { QueueMessage } from './queue-types.ts';
 import type { ErrorListener, Handler } from '../topics/topic-types.ts';
 import type { FindTracer } from './tracing.ts';
+import { WorkerListeners } from './worker-listeners.ts';
+import type { JobWorker } from './worker-types.ts';
 
 const POLL_WAIT_MS = 2000;
-/** While messages wait for a handler, so that the node soon hears of a lower prefetch. */
+/** While messages wait for a handler, so that the node soon hears of a lower prefetch; and while a listener awaits `drained`. */
 const BACKLOG_POLL_WAIT_MS = 200;
 /** Messages beyond the prefetch are returned once the next one has waited this long. */
 const HOARD_MS = 500;
@@ -103,7 +108,11 @@ interface Session extends ConsumerSession {
   received: number;
 }
 
-export class QueueWorker extends BackgroundTask {
+export function concurrencyMax(handler: WorkerPlan['handler']): number {
+  return typeof handler === 'function' ? QUEUE_LIMITS.messages : THREADS_MAX;
+}
+
+export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessage> {
   readonly #plan: WorkerPlan;
   readonly #handler: Handler<HeldMessage>;
   readonly #threads: ThreadPool | null = null;
@@ -112,6 +121,11 @@ export class QueueWorker extends BackgroundTask {
   readonly #holder: Holder;
   readonly #results: WorkerResults;
   readonly #prefetch: AdaptivePrefetch;
+  readonly #listeners = new WorkerListeners(this.onError);
+  #concurrency: number;
+  #isPaused = false;
+  /** From a `pause` until the worker polls again. Resolves once the node has been told. */
+  #leaving: Promise<void> | null = null;
   /** Waiting or running, and not settled yet. */
   readonly #leases = new Map<ReceivedMessage, Lease>();
   #waiting: Lease[] = [];
@@ -135,6 +149,7 @@ export class QueueWorker extends BackgroundTask {
   constructor(host: TaskHost, plan: WorkerPlan) {
     super(host, plan.onError);
     this.#plan = plan;
+    this.#concurrency = plan.concurrency;
     if (typeof plan.handler === 'function') this.#handler = this.#timed(plan.handler);
     else {
       const threads = new ThreadPool(plan.handler, this.kafka.ports.clock, this.onError);
@@ -153,12 +168,13 @@ export class QueueWorker extends BackgroundTask {
       host,
       settle: this.#settleHeld,
       onFailure: this.#report,
+      onLockLost: (message) => this.#onLockLost(message),
       ackOf: (received, result) => this.#ackOf(received, result),
       onCommitted: (received, ack, node) => this.#onCommitted(received, ack, node),
     };
-    this.#prefetch = new AdaptivePrefetch(plan.concurrency, this.#now());
+    this.#prefetch = new AdaptivePrefetch(this.#now());
     this.kafka.onClose(this.pacer.betweenHandlers(() => this.#sendDue()));
-    this.kafka.onMove(() => this.#leases.forEach(lose));
+    this.kafka.onMove(() => this.#leases.forEach((lease) => this.#lose(lease)));
     const unlisten = this.#threads === null ? this.kafka.ports.onUncaughtError?.(() => this.#noteCrash()) : undefined;
     this.kafka.onClose(() => {
       unlisten?.();
@@ -168,6 +184,45 @@ export class QueueWorker extends BackgroundTask {
     });
   }
 
+  on(event: string, listener: (...args: never) => unknown): this {
+    this.#listeners.add(event, listener);
+    return this;
+  }
+
+  off(event: string, listener: (...args: never) => unknown): this {
+    this.#listeners.remove(event, listener);
+    return this;
+  }
+
+  get concurrency(): number {
+    return this.#concurrency;
+  }
+
+  set concurrency(count: number) {
+    const { handler, prefetch = Number.POSITIVE_INFINITY } = this.#plan;
+    const field = prefetch < concurrencyMax(handler) ? 'concurrency, which cannot exceed prefetch,' : 'concurrency';
+    this.#concurrency = integer(field, count, 1, Math.min(prefetch, concurrencyMax(handler)));
+    this.#startHandlers();
+  }
+
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  async pause(): Promise<void> {
+    this.#isPaused = true;
+    // The jobs that are running must outlast the consumer's connection.
+    if (!this.stopping) await (this.#leaving ??= this.#leave(false));
+    const isBusy = (): boolean => !this.#isIdle() || (this.#session !== null && !this.stopping);
+    while (this.#isPaused && isBusy() && !this.kafka.closed) await this.wakeup.wait();
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.wakeup.notify();
+    this.#startHandlers();
+  }
+
   protected async run(): Promise<void> {
     // A module that cannot be loaded stops the worker before it costs any job an attempt.
     if (!this.kafka.closed) this.#threads?.release(await this.#threads.acquire());
@@ -175,6 +230,7 @@ export class QueueWorker extends BackgroundTask {
     let isConfigured = false;
     const leaders = new LeaderCheck(this.kafka, this.#plan.source.topic, this.onError);
     const polling = this.repeat(async () => {
+      if (this.#leaving !== null) return this.#sitOutPause();
       if (!isConfigured) await applyConfigs(this.kafka, this.#plan.source, this.#plan.configs);
       isConfigured = true;
       if (this.#session !== null) leaders.runIfDue(this.#session.node);
@@ -186,14 +242,26 @@ export class QueueWorker extends BackgroundTask {
     });
     await this.untilStopping(polling);
     if (this.#crash !== null && this.#now() - this.#crash.at > CRASH_MS) this.#crash = null;
-    await this.#leave();
+    await this.#leave(true);
     await Promise.allSettled([polling]);
     // The last poll may have brought more.
-    if (this.#nextWaiting < this.#waiting.length) await this.#leave();
+    if (this.#nextWaiting < this.#waiting.length) await this.#leave(true);
     this.#isPolling = false;
     this.wakeup.notify();
     while (!this.#isIdle()) await this.wakeup.wait();
     await polling;
+  }
+
+  /** A paused worker has no consumer, like one whose node has failed. Any node takes its renewals and settlements. */
+  async #sitOutPause(): Promise<void> {
+    await this.#leaving;
+    // The last poll may have brought more.
+    if (this.#nextWaiting < this.#waiting.length) await this.#leave(false);
+    this.#session?.drop();
+    this.#failedNode = null;
+    this.wakeup.notify();
+    while (this.#isPaused && !this.stopping) await this.wakeup.wait();
+    this.#leaving = null;
   }
 
   /** Returns every job before it disconnects, because a node counts an attempt for what a lost consumer held. */
@@ -204,6 +272,11 @@ export class QueueWorker extends BackgroundTask {
     this.#returnRunning();
     await this.wakeup.until(() => this.kafka.closed || (!this.#isPolling && this.#settling === 0), RETURN_WAIT_MS);
     await super.abandon();
+  }
+
+  /** A job that was not started is returned without an event. */
+  #onLockLost(message: HeldMessage): void {
+    if ([...this.#slots].some((slot) => slot.message === message)) this.#listeners.lost(message);
   }
 
   #noteCrash(): void {
@@ -266,9 +339,9 @@ export class QueueWorker extends BackgroundTask {
   }
 
   async #poll(leaders: LeaderCheck): Promise<void> {
-    const adaptive = this.#prefetch.current(this.#now(), this.#settler.roundTripMs);
+    const adaptive = this.#prefetch.current(this.#concurrency, this.#now(), this.#settler.roundTripMs);
     const { source, prefetch = adaptive, lockMs } = this.#plan;
-    if (this.stopping) return;
+    if (!this.#takesJobs()) return;
     const inherited = this.#session === null ? [...this.#leases.values()] : [];
     const session = this.#session ?? this.#open(await queueNode(this.kafka, source.topic, this.#failedNode));
     let link: BrokerLink | undefined;
@@ -276,7 +349,8 @@ export class QueueWorker extends BackgroundTask {
       // Between busy handlers a renewal can be written, but no connection can be opened.
       link = await this.kafka.link(session.node);
       const mayHoard = this.#plan.prefetch === undefined && this.#nextWaiting < this.#waiting.length;
-      const waitMs = mayHoard ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
+      const wasIdle = this.#isIdle();
+      const waitMs = mayHoard || this.#listeners.awaitsDrain ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
       const limitedPrefetch = adaptive < prefetch ? adaptive : 0;
       const request = {
         consumerId: session.id,
@@ -286,7 +360,7 @@ export class QueueWorker extends BackgroundTask {
         lockMs,
         results: this.#results,
       };
-      if (!this.stopping) {
+      if (this.#takesJobs()) {
         // A response brings what the node has locked since it answered the previous poll.
         const lockedSince = Math.min(this.#polledAt, this.#now());
         this.#polledAt = this.#now();
@@ -299,6 +373,7 @@ export class QueueWorker extends BackgroundTask {
         if (revoked.length > 0) this.#revoke(revoked);
         // After an empty response the node has nothing on its way here that could overtake what is returned.
         if (mayHoard && messages.length === 0) this.#returnSurplus(prefetch);
+        if (wasIdle && this.#leases.size === 0 && !errorMessage && this.#takesJobs()) this.#listeners.drained();
         this.#startHandlers();
       }
       // A renewal makes the new consumer their holder, so they are released at once if this worker dies.
@@ -311,6 +386,10 @@ export class QueueWorker extends BackgroundTask {
       if (error instanceof ClientError && error.kind === 'timeout') link?.close(error);
       throw error;
     }
+  }
+
+  #takesJobs(): boolean {
+    return !this.stopping && this.#leaving === null;
   }
 
   #open(node: number): Session {
@@ -340,14 +419,14 @@ export class QueueWorker extends BackgroundTask {
   }
 
   /** Ends deliveries, and in the same request returns the messages that were not started. */
-  async #leave(): Promise<void> {
+  async #leave(untilDisconnect: boolean): Promise<void> {
     const unstarted = this.#waiting.slice(this.#nextWaiting).map(({ received }) => received);
     [this.#waiting, this.#nextWaiting] = [[], 0];
     for (const received of unstarted) this.#leases.delete(received);
     const session = this.#session;
     if (session !== null) {
       const returns = unstarted.map((receipt) => ({ receipt, action: 'return' as const }));
-      const closing = { consumerId: session.id, close: true, untilDisconnect: true };
+      const closing = { consumerId: session.id, close: true, untilDisconnect };
       const [result] = await Promise.allSettled([
         settleMessages(this.kafka, session.node, this.#plan.source, returns, closing),
       ]);
@@ -385,7 +464,12 @@ export class QueueWorker extends BackgroundTask {
   #revoke(receipts: readonly Receipt[]): void {
     const keyOf = ({ partition, offset, token }: Receipt): string => `${partition}:${offset}:${token}`;
     const revoked = new Set(receipts.map(keyOf));
-    for (const lease of this.#leases.values()) if (revoked.has(keyOf(lease.received))) lose(lease);
+    for (const lease of this.#leases.values()) if (revoked.has(keyOf(lease.received))) this.#lose(lease);
+  }
+
+  #lose(lease: Lease): void {
+    lease.isLost ||= lease.message.transaction?.state !== 'committing';
+    lease.message.loseLock();
   }
 
   /** @param unreadMs how long handlers may have delayed these messages, whose locks were running meanwhile */
@@ -413,11 +497,11 @@ export class QueueWorker extends BackgroundTask {
   }
 
   #startHandlers(): void {
-    if (!this.#isStarting && this.#slots.size < this.#plan.concurrency && this.#hasWork()) void this.#work();
+    if (!this.#isStarting && this.#slots.size < this.#concurrency && this.#hasWork()) void this.#work();
   }
 
   #hasWork(): boolean {
-    return !this.stopping && this.#waiting[this.#nextWaiting]?.isDoubtful === false;
+    return !this.stopping && !this.#isPaused && this.#waiting[this.#nextWaiting]?.isDoubtful === false;
   }
 
   async #work(): Promise<void> {
@@ -429,7 +513,7 @@ export class QueueWorker extends BackgroundTask {
     while (this.#hasWork()) {
       if (!this.pacer.hasTurn(slot)) await this.pacer.turn(slot);
       const lease = this.#waiting[this.#nextWaiting];
-      if (lease === undefined || !this.#hasWork()) break;
+      if (lease === undefined || !this.#hasWork() || this.#slots.size > this.#concurrency) break;
       this.#nextWaiting += 1;
       const { received, message, lockedAt } = lease;
       if (message.isLockLost || this.#now() - lockedAt >= received.lockMs) {
@@ -440,6 +524,7 @@ export class QueueWorker extends BackgroundTask {
       let hasFailed = false;
       let value: unknown;
       slot.message = message;
+      this.#listeners.started(message);
       try {
         value = await this.#handle(message);
       } catch (error) {
@@ -454,7 +539,7 @@ export class QueueWorker extends BackgroundTask {
       this.pacer.finished();
     }
     this.#slots.delete(slot);
-    if (this.stopping) this.wakeup.notify();
+    if (this.stopping || this.#isPaused) this.wakeup.notify();
   }
 
   #finish(lease: Lease, hasFailed: boolean, value: unknown): void {
@@ -468,13 +553,12 @@ export class QueueWorker extends BackgroundTask {
     else if (!hasFailed && message.transaction !== null) this.#finish(lease, true, message.transaction.error);
     else {
       const report = hasFailed ? describeError(value) : this.#resultOf(lease, value);
-      this.#settle(
-        received,
-        hasFailed ? 'retry' : 'ack',
-        undefined,
-        (outcome) => this.#report(outcome, message),
-        report,
-      );
+      const action = hasFailed ? 'retry' : 'ack';
+      const done = (outcome: SettleOutcome): void => {
+        this.#report(outcome, message);
+        this.#listeners.settled(message, action, outcome, value);
+      };
+      this.#settle(received, action, undefined, done, report);
     }
   }
 
@@ -498,7 +582,11 @@ export class QueueWorker extends BackgroundTask {
 
   /** A consumer that the commit did not reach needs an ordinary ack to free its prefetch. */
   #onCommitted(received: ReceivedMessage, { session, report }: CommitAck, node: number): void {
+    const message = this.#leases.get(received)?.message;
     this.#leases.delete(received);
+    const result = decodeReport(report ?? null);
+    if (message !== undefined)
+      this.#listeners.settled(message, 'ack', 'ok', 'value' in result ? result.value : undefined);
     // Not before the commit: a remembered job is acknowledged again when results are turned on.
     if (report === undefined) this.#results.report(received, undefined);
     if (this.#session !== null && (this.#session !== session || session.node !== node))
@@ -513,6 +601,8 @@ export class QueueWorker extends BackgroundTask {
     const resume = (outcome: SettleOutcome): void => {
       // A stop waits for this, so that a failure is still reported.
       this.#settling += 1;
+      if (lease !== undefined && action !== 'renew')
+        this.#listeners.settled(lease.message, action, outcome, lease.message.settledWith);
       void this.pacer.turn(receipt).then(() => this.#settled(done, outcome));
     };
     this.#settle(
@@ -536,7 +626,7 @@ export class QueueWorker extends BackgroundTask {
   #settled(done: (outcome: SettleOutcome) => void, outcome: SettleOutcome): void {
     this.#settling -= 1;
     done(outcome);
-    if (this.stopping) this.wakeup.notify();
+    if (this.stopping || this.#isPaused) this.wakeup.notify();
   }
 
   readonly #report = (outcome: SettleOutcome, message: HeldMessage): void => {
@@ -598,7 +688,7 @@ export class QueueWorker extends BackgroundTask {
     this.#settle(lease.received, 'renew', undefined, (outcome) => {
       lease.renewals -= 1;
       if (outcome === 'ok') lease.lockedAt = this.#now();
-      else if (!(outcome instanceof ClientError) && this.#leases.has(lease.received)) lose(lease);
+      else if (!(outcome instanceof ClientError) && this.#leases.has(lease.received)) this.#lose(lease);
       lease.isDoubtful = false;
       this.#startHandlers();
     });
@@ -609,11 +699,6 @@ export class QueueWorker extends BackgroundTask {
 async function untilDecided(message: HeldMessage, hasFailed: boolean): Promise<void> {
   while (message.transaction?.state === 'committing' || (!hasFailed && message.transaction?.state === 'open'))
     await message.transaction.ended;
-}
-
-function lose(lease: Lease): void {
-  lease.isLost ||= lease.message.transaction?.state !== 'committing';
-  lease.message.loseLock();
 }
 
 /** A topic that stays unknown for a whole call timeout was deleted. */

@@ -1,0 +1,74 @@
+/** The listeners of a worker, and the rules that turn the outcomes of its jobs into events. */
+import type { SettleAction } from '../../queue/queue-requests.ts';
+import type { SettleOutcome } from '../../queue/settler.ts';
+import { checkFunction, oneOf } from '../arguments.ts';
+import type { ErrorListener } from '../topics/topic-types.ts';
+import type { HeldMessage } from './held-message.ts';
+import type { WorkerEvents } from './worker-types.ts';
+
+type Events = WorkerEvents<HeldMessage>;
+type Listener = (...args: never) => unknown;
+
+export const WORKER_EVENTS = ['active', 'completed', 'failed', 'lockLost', 'drained'] as const;
+
+export class WorkerListeners {
+  readonly #onError: ErrorListener;
+  /** A list is replaced and never changed, so a listener may call `on` and `off`. */
+  readonly #lists: Partial<Record<keyof Events, readonly Listener[] | undefined>> = {};
+  readonly #lost = new WeakSet<HeldMessage>();
+  #isDrained = false;
+
+  constructor(onError: ErrorListener) {
+    this.#onError = onError;
+  }
+
+  add(event: string, listener: Listener): void {
+    const name = oneOf('event', event, WORKER_EVENTS);
+    checkFunction('listener', listener);
+    this.#lists[name] = [...(this.#lists[name] ?? []), listener];
+  }
+
+  remove(event: string, listener: Listener): void {
+    const name = oneOf('event', event, WORKER_EVENTS);
+    const others = this.#lists[name]?.filter((each) => each !== listener);
+    this.#lists[name] = others?.length === 0 ? undefined : others;
+  }
+
+  get awaitsDrain(): boolean {
+    return !this.#isDrained && this.#lists.drained !== undefined;
+  }
+
+  started(job: HeldMessage): void {
+    this.#isDrained = false;
+    if (this.#lists.active !== undefined) this.#emit('active', job);
+  }
+
+  /** @param value the result or the error */
+  settled(job: HeldMessage, action: SettleAction, outcome: SettleOutcome, value: unknown): void {
+    if (outcome === 'stale') this.lost(job);
+    // A node also confirms the acknowledgement of a job that was cancelled, or finished by another worker.
+    if (job.isLockLost || (outcome !== 'ok' && outcome !== 'superseded')) return;
+    if (action === 'ack' && this.#lists.completed !== undefined) this.#emit('completed', job, value);
+    else if (action === 'retry' || action === 'reject' || action === 'bury')
+      this.#emit('failed', job, value, { isFinal: action !== 'retry' || job.isLastAttempt });
+  }
+
+  lost(job: HeldMessage): void {
+    if (this.#lost.has(job)) return;
+    this.#lost.add(job);
+    this.#emit('lockLost', job);
+  }
+
+  drained(): void {
+    if (!this.awaitsDrain) return;
+    this.#isDrained = true;
+    this.#emit('drained');
+  }
+
+  #emit<Name extends keyof Events>(event: Name, ...args: Events[Name]): void {
+    for (const listener of this.#lists[event] ?? [])
+      new Promise((resolve) => resolve(listener(...(args as never)))).catch((error: unknown) =>
+        this.#onError(error, args[0]),
+      );
+  }
+}
