@@ -11,7 +11,9 @@ import { buildTypes } from './build-types.mjs';
 import { zstdInside } from './build-zstd.mjs';
 
 export const CLIENT_ENTRY = 'src/client/connect';
-const FILES = { cjs: 'client.js', esm: 'client.mjs' };
+export const NESTJS_ENTRY = 'src/client/nestjs/index';
+const EXTENSIONS = { cjs: 'js', esm: 'mjs' };
+const NEST = ['@nestjs/common', '@nestjs/core'];
 const CODECS = ['hysnappy', 'zstddec', '@bokuweb/zstd-wasm'];
 
 /**
@@ -30,27 +32,45 @@ export async function buildClient(target, options) {
     substitute('no-jose', /^jose$/, ''),
     ...options.plugins,
   ];
-  for (const [format, file] of Object.entries(FILES))
+  for (const [format, extension] of Object.entries(EXTENSIONS)) {
+    const formatted = { ...options, ...(format === 'esm' && { format, define: {}, supported: {} }) };
     await build({
-      ...options,
-      ...(format === 'esm' && { format, define: {}, supported: {} }),
+      ...formatted,
       entryPoints: [`${CLIENT_ENTRY}.ts`],
-      outfile: join(target, file),
+      outfile: join(target, `client.${extension}`),
       plugins,
     });
+    await build({
+      ...formatted,
+      entryPoints: [`${NESTJS_ENTRY}.ts`],
+      outfile: join(target, `nestjs.${extension}`),
+      external: NEST,
+      plugins: [clientFrom(`./client.${extension}`), ...options.plugins],
+    });
+  }
+}
+
+/** The NestJS module uses the client's bundle, so an application has one copy of it. */
+function clientFrom(path) {
+  const setup = (bundler) => bundler.onResolve({ filter: /\/connect\.ts$/ }, () => ({ path, external: true }));
+  return { name: 'client-from', setup };
 }
 
 export function buildClientPackage(root, bundles) {
   const target = join(root, 'dist/flotilla-client');
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target);
-  for (const file of Object.values(FILES)) cpSync(join(bundles, file), join(target, file));
-  buildTypes(root, target, { client: CLIENT_ENTRY });
+  const entries = { client: CLIENT_ENTRY, nestjs: NESTJS_ENTRY };
+  for (const name of Object.keys(entries))
+    for (const file of Object.values(EXTENSIONS).map((extension) => `${name}.${extension}`))
+      cpSync(join(bundles, file), join(target, file));
+  buildTypes(root, target, entries);
   cpSync(join(root, 'LICENSE'), join(target, 'LICENSE'));
   cpSync(join(root, 'src/client/README.md'), join(target, 'README.md'));
   writeFileSync(join(target, 'licenses.txt'), licensesOf(root, CODECS));
   const full = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const only = (table, name) => ({ [name]: table[name] });
+  const only = (table, ...names) => Object.fromEntries(names.map((name) => [name, table[name]]));
+  const exported = (path) => JSON.parse(JSON.stringify(full.exports[path]).replaceAll('dist/lib/exports/', ''));
   const manifest = {
     name: 'flotilla-client',
     version: full.version,
@@ -61,12 +81,13 @@ export function buildClientPackage(root, bundles) {
     main: './client.js',
     types: './client.d.ts',
     exports: {
-      '.': JSON.parse(JSON.stringify(full.exports['./client']).replaceAll('dist/lib/exports/', '')),
+      '.': exported('./client'),
+      './nestjs': exported('./nestjs'),
       './package.json': './package.json',
     },
     optionalDependencies: only(full.dependencies, '@node-rs/crc32'),
-    peerDependencies: only(full.peerDependencies, '@opentelemetry/api'),
-    peerDependenciesMeta: only(full.peerDependenciesMeta, '@opentelemetry/api'),
+    peerDependencies: only(full.peerDependencies, ...NEST, '@opentelemetry/api'),
+    peerDependenciesMeta: only(full.peerDependenciesMeta, ...NEST, '@opentelemetry/api'),
   };
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
 }

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { buildClient, buildClientPackage, CLIENT_ENTRY } from './build-client.mjs';
+import { buildClient, buildClientPackage, CLIENT_ENTRY, NESTJS_ENTRY } from './build-client.mjs';
 import { buildModuleArchive } from './build-module-archive.mjs';
 import { buildTypes } from './build-types.mjs';
 import { zstdFrom } from './build-zstd.mjs';
@@ -19,6 +19,7 @@ const ENTRIES = {
   index: 'src/index',
   raft: 'raft/index',
   client: CLIENT_ENTRY,
+  nestjs: NESTJS_ENTRY,
   log: 'src/log/index',
   testing: 'chaos/testing',
 };

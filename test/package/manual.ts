@@ -44,12 +44,16 @@ export async function compileSnippets(tree: string, project: string): Promise<{ 
     flotilla: root,
     'flotilla-client': CLIENT_PACKAGE,
     'fast-check': join(root, 'node_modules/fast-check'),
+    '@nestjs': join(root, 'node_modules/@nestjs'),
   };
   for (const [name, target] of Object.entries(links))
     symlinkSync(target, join(project, 'node_modules', name), 'junction');
   const pages = ['README.md', 'src/client/README.md', ...pathsIn(tree)];
   const files = pages.flatMap((page) => writeBlocks(tree, page, project));
-  return { count: files.length, errors: await compile(project, '--allowJs', '--checkJs', '--skipLibCheck', ...files) };
+  return {
+    count: files.length,
+    errors: await compile(project, '--allowJs', '--checkJs', '--skipLibCheck', '--experimentalDecorators', ...files),
+  };
 }
 
 /** The pages with commands, apart from those about running a cluster. */
