@@ -106,6 +106,7 @@ export function queueContext(parts: Needs<'queueEngine' | 'queueHoles' | 'queues
     engine: parts.queueEngine,
     holes: parts.queueHoles,
     queues: parts.queues,
+    exchangeTargets: (topic) => parts.later.routing.deadLetterTargets(topic),
     commands: parts.commands(),
     image: () => parts.image(),
     untilApplied: (applied, timeoutMs) => parts.untilApplied(applied, timeoutMs),

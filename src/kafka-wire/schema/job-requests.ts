@@ -7,14 +7,15 @@ export const messageGet = {
   key: 21_011,
   name: 'MessageGet',
   ...FIRST,
+  versions: [0, 1],
   request: {
     topic: 'string',
     group: 'string',
     partition: 'int32',
     offsets: 'int64[]',
     /**
-     * -1: describe one message, with its content if it is unfinished. Otherwise the response leaves out the messages that may
-     * still be processed, and waits this long for the first outcome.
+     * -1: describe the first of the messages that fit, with their content where it is kept. Version 0 takes only one.
+     * Otherwise the response leaves out the messages that may still be processed, and waits this long for the first outcome.
      */
     waitMs: 'int32',
   },

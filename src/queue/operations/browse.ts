@@ -3,10 +3,10 @@
  *
  * The leader filters, so only matches cross the network. A call examines a bounded number of messages and returns a cursor.
  */
-import { readDeadLetter } from '../../message/index.ts';
+import { HEADERS, headerText, readDeadLetter } from '../../message/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type { Subscription } from '../engine/index.ts';
-import { LEADERSHIP_LOST, notWithin, ok, payloadBytes, peekOffsets, withSubscription } from '../service/index.ts';
+import { LEADERSHIP_LOST, ok, payloadBytes, peekOffsets, withSubscription } from '../service/index.ts';
 import type {
   LeaderCall,
   MessageId,
@@ -16,8 +16,7 @@ import type {
   Result,
   Source,
 } from '../service/index.ts';
-import { READ } from './operation.ts';
-import type { Call, Operation, OperationContext } from './operation.ts';
+import type { Call, OperationContext } from './operation.ts';
 
 interface Match {
   /** Default: any. */
@@ -26,6 +25,11 @@ interface Match {
   readonly contains?: Uint8Array | undefined;
   /** Only dead letters, and of those only the ones from this topic and group, if given. */
   readonly deadLetters?: Partial<Source> | undefined;
+  /** With `deadLetters`: only those of these messages. */
+  readonly origins?: { readonly partition: number; readonly offsets: readonly number[] } | undefined;
+  /** With `deadLetters`. */
+  readonly tag?: string | undefined;
+  readonly appendedBefore?: number | undefined;
 }
 
 export interface BrowseOptions extends Match {
@@ -53,18 +57,22 @@ interface Scanned {
   readonly bytesRead: number;
 }
 
-const SCAN_MESSAGES = 1000;
+export const SCAN_MESSAGES = 1000;
 /** The budget of one call. The scan that exceeds a byte limit is the last. */
 const LIMITS = { scans: 100, bytesRead: 64 << 20, bytesReturned: 4 << 20 };
 
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-function matches({ key, value, headers }: PeekedMessage, { contains, deadLetters }: Match): boolean {
+function matches({ key, value, headers, appendedAt }: PeekedMessage, match: Match): boolean {
+  const { contains, deadLetters, origins, tag, appendedBefore = Infinity } = match;
   if (deadLetters !== undefined) {
     const letter = readDeadLetter(headers);
     if (letter === null) return false;
     const { topic = letter.origin.topic, group = letter.group } = deadLetters;
     if (topic !== letter.origin.topic || group !== letter.group) return false;
+    if (appendedAt >= appendedBefore || (tag !== undefined && tag !== headerText(headers, HEADERS.tag))) return false;
+    const { partition, offset } = letter.origin;
+    if (origins !== undefined && (origins.partition !== partition || !origins.offsets.includes(offset))) return false;
   }
   if (contains === undefined || contains.length === 0) return true;
   const wanted = bufferOf(contains);
@@ -114,14 +122,14 @@ export class Browser {
     );
   }
 
-  async page({ topic, group }: Call, options: BrowseOptions): Promise<Result<BrowsedPage>> {
+  async page({ topic, group }: Pick<Call, 'topic' | 'group'>, options: BrowseOptions, scansMax = LIMITS.scans): Promise<Result<BrowsedPage>> {
     const { max, from = { partition: 0, offset: 0 }, ...match } = options;
     const { id: topicId, partitions } = topic;
     const messages: PeekedMessage[] = [];
     let { partition, offset } = from;
     let [scans, bytesRead, bytesReturned] = [0, 0, 0];
     while (partition < partitions.length) {
-      const isSpent = scans >= LIMITS.scans || bytesRead >= LIMITS.bytesRead || bytesReturned >= LIMITS.bytesReturned;
+      const isSpent = scans >= scansMax || bytesRead >= LIMITS.bytesRead || bytesReturned >= LIMITS.bytesReturned;
       if (isSpent || messages.length === max) return ok({ messages, next: { partition, offset } });
       const scanned = await this.#scan(
         { topicId, partition },
@@ -137,12 +145,3 @@ export class Browser {
     return ok({ messages, next: null });
   }
 }
-
-export const browse: Operation<BrowseOptions, BrowsedPage, Browser> = {
-  permission: { ...READ, withoutVhostGrants: true },
-  allowsInternal: true,
-  check: (_call, { max }) => notWithin('max', max, 1, SCAN_MESSAGES),
-  service: Browser,
-  run: (call, options, browser) => browser.page(call, options),
-  audit: null,
-};

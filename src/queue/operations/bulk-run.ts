@@ -4,7 +4,7 @@
  * The first step only fixes the end of each partition, and returns it in a cursor. Any step can be repeated on any node: it
  * touches nothing beyond those ends, and the leaders remember what it has counted.
  */
-import type { BulkAction, BulkPosition } from '../engine/index.ts';
+import type { BulkAction, BulkPosition, PurgeFilter } from '../engine/index.ts';
 import { mapResult, ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
 import type { Call, OperationContext } from './operation.ts';
@@ -23,6 +23,8 @@ export interface BulkPlan {
   readonly action: BulkAction;
   /** Of a kick. */
   readonly max?: number;
+  /** Of a purge. */
+  readonly only?: PurgeFilter;
 }
 
 interface Part extends BulkPosition {
@@ -100,10 +102,10 @@ async function begin(call: Call, { action, max = Infinity }: BulkPlan): Promise<
   return ok({ run: newRunId(context), total, done: 0, parts });
 }
 
-async function advance(call: Call, { action }: BulkPlan, current: BulkRun): Promise<Result<BulkRun>> {
+async function advance(call: Call, { action, only }: BulkPlan, current: BulkRun): Promise<Result<BulkRun>> {
   const [{ context, group }, { run }] = [call, current];
   const steps = current.parts.map(async ({ partition, id, ...from }) => {
-    const step = await context.queues.calls.bulkStep(partitionOf(call, partition), { group, action, id, run, from });
+    const step = await context.queues.calls.bulkStep(partitionOf(call, partition), { group, action, id, run, from, ...(only && { only }) });
     if (step.kind === 'error') return step;
     return step.value === 'other' ? OTHER_SUBSCRIPTION : ok<Part>({ ...step.value, partition, id });
   });

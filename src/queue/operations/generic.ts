@@ -2,6 +2,7 @@
 import { mapResult, ok, queueError } from '../service/index.ts';
 import type { Result, Source } from '../service/index.ts';
 import type { Operations } from './node-operations.ts';
+import type { AnyOperation } from './operation.ts';
 import { OPERATIONS } from './table.ts';
 import type { InputOf, OperationName } from './table.ts';
 
@@ -39,5 +40,6 @@ export async function runGeneric(
     if (!isValid(Reflect.get(input.value, field)))
       return queueError('invalid', `${field} is missing or has the wrong type`);
   const result = await operations.run(name as OperationName, source, ...([input.value] as InputOf<OperationName>));
-  return mapResult(result, (output) => Buffer.from(JSON.stringify(output)));
+  const operation: AnyOperation = OPERATIONS[name as OperationName];
+  return mapResult(result, (output) => Buffer.from(JSON.stringify(operation.toJson?.(output) ?? output)));
 }

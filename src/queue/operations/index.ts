@@ -1,4 +1,5 @@
 /** Public API of the queue operations: everything that inspects or changes a queue, apart from sending and consuming. */
+export type { ListedJob } from './admin/list.ts';
 export type { BrowseOptions } from './browse.ts';
 export { runGeneric } from './generic.ts';
 export type { HistoryOptions } from './history/index.ts';

@@ -17,6 +17,8 @@ export interface OperationContext
   readonly engine: QueueEngine;
   readonly holes: Pick<QueueHoles, 'beforeErasure'>;
   readonly queues: NodeQueues;
+  /** The topics that a queue's dead-letter exchange can reach; null if it has none. */
+  readonly exchangeTargets: (topic: string) => readonly string[] | null;
 }
 
 /** Defines calls to leaders. Every node creates one instance at its start, however many operations name the class. */
@@ -64,6 +66,8 @@ export interface Operation<Input, Output, Service = undefined> {
   check?(call: Call, input: Input): QueueError | null;
   readonly service?: ServiceClass<Service>;
   run(call: Call, input: Input, service: Service): Promise<Result<Output>>;
+  /** For the generic request, if the output has bytes. */
+  toJson?(output: Output): unknown;
   /** Null: it only reads. */
   readonly audit: Audit<Input, Output> | null;
 }

@@ -11,7 +11,9 @@
  * 4. Add its requests to test/security/operation-rig.ts. Run `npx vitest run test/security/queue-operations -u`, and read the new lines
  *    of queue-operations.txt.
  */
-import { browse } from './browse.ts';
+import { browse, list } from './admin/list.ts';
+import { purgeByState } from './admin/purge-by-state.ts';
+import { cancelJobs, findJobs, promoteJobs, retryJobs } from './admin/single-jobs.ts';
 import { cancel } from './cancel.ts';
 import { counts } from './counts.ts';
 import { duplicates, findJob, isDuplicate } from './deduplication.ts';
@@ -36,12 +38,17 @@ export const OPERATIONS = {
   delete: deletion,
   purge,
   purgeStep,
+  purgeByState,
   kick,
   kickStep,
   cancel,
+  cancelJobs,
+  promoteJobs,
+  retryJobs,
   pause,
   peek,
   browse,
+  list,
   returning,
   jobs,
   listSchedules,
@@ -54,6 +61,7 @@ export const OPERATIONS = {
   eraseStep,
   duplicates,
   findJob,
+  findJobs,
   isDuplicate,
   find,
   trace,

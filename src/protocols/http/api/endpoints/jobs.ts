@@ -1,21 +1,22 @@
-/** Endpoints for what became of jobs: one job by its id, and the failed ones grouped by error. */
+/** Endpoints for jobs: one job by its id, its changes, a list, and the failed ones grouped by error. */
 import { Type } from '@sinclair/typebox';
-import { decodeReport } from '../../../../message/index.ts';
+import { decodeReport, LISTED_STATES } from '../../../../message/index.ts';
 import { FAILURE_SAMPLE, FAILURE_STATES, groupFailures, reportJson } from '../../../../operations/index.ts';
 import type { SampledMessage } from '../../../../operations/index.ts';
 import { deadLetterQueuesOf } from '../../../../operations/queue-state/index.ts';
 import type { Operations } from '../../../../queue/operations/index.ts';
 import { ok, payloadBytes } from '../../../../queue/service/index.ts';
-import type { MessageId as Position, Result, Source } from '../../../../queue/service/index.ts';
+import type { Job as FoundJob, MessageId as Position, Result, Source } from '../../../../queue/service/index.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { accountOf, forOperation, operationsOf, sourceOf, valueOf, viewOf } from '../queue-calls.ts';
-import { Failures, input, Job, MessageId, SubscriptionGroup } from '../schemas/index.ts';
-import { milliseconds } from './messages.ts';
+import { Done, Failures, input, Job, JOB_REF, JobList, Page, PEEK_STATES, SubscriptionGroup } from '../schemas/index.ts';
+import { milliseconds, shown } from './messages.ts';
 
 const WAIT_MS_MAX = 30_000;
 const DEAD_LETTER_QUEUES_MAX = 5;
+const IN_GROUP = input({ group: SubscriptionGroup });
 
 async function positionOf(
   operations: Operations,
@@ -33,6 +34,19 @@ async function positionOf(
   return found;
 }
 
+/** @param keeper the topic that has its message */
+function jobJson(call: ApiCall, partition: number, found: FoundJob, keeper?: string) {
+  const { offset, state, cause, attempts, dueAt, finishedAt, errors } = found;
+  const [progress, result] = [decodeReport(found.progress), decodeReport(found.result)];
+  return {
+    ...{ partition, offset, state, cause: cause ?? '', attempts, dueAt, finishedAt, errors: [...errors] },
+    progress: reportJson('value' in progress ? progress.value : undefined),
+    result: reportJson('value' in result ? result.value : undefined),
+    resultDropped: result.kind === 'dropped' ? result.reason : null,
+    message: shown(call, found.message === null ? [] : [found.message], () => ({}), keeper).messages[0] ?? null,
+  };
+}
+
 const job = endpoint({
   method: 'GET',
   path: '/queues/:topic/job',
@@ -40,10 +54,7 @@ const job = endpoint({
   requires: forOperation('jobs'),
   waits: true,
   query: input({
-    ...Type.Partial(MessageId).properties,
-    jobId: Type.Optional(
-      Type.String({ description: 'Instead of partition and offset: the last job that took this id.' }),
-    ),
+    ...JOB_REF,
     group: SubscriptionGroup,
     wait: Type.String({
       default: '0s',
@@ -62,14 +73,86 @@ const job = endpoint({
     const [found] = valueOf(await operations.run('jobs', source, { partition, offsets, waitMs: null })).jobs;
     if (found === undefined || found.cause === null)
       throw new ApiError(404, `no such message: a finished one is kept only for queue.results.ms`);
-    const { state, cause, attempts, dueAt, finishedAt, errors } = found;
-    const [progress, result] = [decodeReport(found.progress), decodeReport(found.result)];
-    const values = {
-      progress: reportJson('value' in progress ? progress.value : undefined),
-      result: reportJson('value' in result ? result.value : undefined),
-      resultDropped: result.kind === 'dropped' ? result.reason : null,
-    };
-    return { partition, offset, state, cause, attempts, dueAt, finishedAt, errors: [...errors], ...values };
+    return jobJson(call, partition, found);
+  },
+});
+
+const list = endpoint({
+  method: 'GET',
+  path: '/queues/:topic/jobs',
+  summary: 'Page through the jobs of any states, finished or not',
+  requires: forOperation('list'),
+  needs: 'read on the topic; for failed jobs, also on its dead-letter queues',
+  query: input({
+    group: SubscriptionGroup,
+    state: Type.Optional(Type.String({ description: `Any of ${LISTED_STATES.join(', ')}, with commas. Default: the unfinished ones.` })),
+    tag: Type.Optional(Type.String()),
+    limit: Page.limit,
+    cursor: Type.Optional(Type.String()),
+  }),
+  returns: JobList,
+  async handle(call) {
+    const { state, tag, limit: max, cursor } = call.query;
+    const states = state?.split(',').map((name) => {
+      const known = LISTED_STATES.find((each) => each === name);
+      if (known === undefined) throw new ApiError(400, `state: "${name.slice(0, 100)}" is not one of ${LISTED_STATES.join(', ')}`);
+      return known;
+    });
+    const operations = await operationsOf(call, ['consumer_byte_rate', 0]);
+    const page = valueOf(await operations.run('list', sourceOf(call), { states, tag, max, cursor }));
+    return { jobs: page.jobs.map((each) => jobJson(call, each.partition, each, each.keeper.name)), cursor: page.cursor };
+  },
+});
+
+const cancel = endpoint({
+  method: 'POST',
+  path: '/queues/:topic/cancel',
+  summary: 'Discard an unfinished message',
+  requires: forOperation('cancel'),
+  query: IN_GROUP,
+  body: input({ ...JOB_REF, running: Type.Optional(Type.Boolean({ description: 'Also if a consumer holds it.' })) }),
+  returns: Done,
+  async handle(call) {
+    const [operations, source] = [await operationsOf(call), sourceOf(call)];
+    const states = call.body.running === true ? PEEK_STATES : undefined;
+    valueOf(await operations.run('cancel', source, { ...(await positionOf(operations, source, call.body)), states }));
+    return { ok: true } as const;
+  },
+});
+
+const promote = endpoint({
+  method: 'POST',
+  path: '/queues/:topic/promote',
+  summary: 'Make a delayed job ready',
+  requires: forOperation('promoteJobs'),
+  query: IN_GROUP,
+  body: input(JOB_REF),
+  returns: Type.Object({ promoted: Type.Boolean({ description: 'False if it is not delayed.' }) }),
+  async handle(call) {
+    const [operations, source] = [await operationsOf(call), sourceOf(call)];
+    const { partition, offset } = await positionOf(operations, source, call.body);
+    const [promoted = false] = valueOf(await operations.run('promoteJobs', source, { partition, offsets: [offset] }));
+    return { promoted };
+  },
+});
+
+const retry = endpoint({
+  method: 'POST',
+  path: '/queues/:topic/retry',
+  summary: 'Run a buried or dead-lettered job again',
+  requires: forOperation('retryJobs'),
+  needs: 'read and write on the topic, and read on its dead-letter queues',
+  query: IN_GROUP,
+  body: input(JOB_REF),
+  returns: Type.Object({ retried: Type.Boolean({ description: 'False if it is neither buried nor a dead letter.' }) }),
+  async handle(call) {
+    const [operations, source] = [await operationsOf(call), sourceOf(call)];
+    const { partition, offset } = await positionOf(operations, source, call.body);
+    const send = async (cursor?: string) =>
+      valueOf(await operations.run('retryJobs', source, { partition, offsets: [offset], cursor }));
+    let step = await send();
+    while (step.cursor !== null) step = await send(step.cursor);
+    return { retried: step.retried.length > 0 };
   },
 });
 
@@ -122,4 +205,4 @@ const failures = endpoint({
   },
 });
 
-export const JOB_ENDPOINTS = [job, failures];
+export const JOB_ENDPOINTS = [job, list, cancel, promote, retry, failures];

@@ -245,29 +245,22 @@ const peek = endpoint({
 const kick = endpoint({
   method: 'POST',
   path: '/queues/:topic/kick',
-  summary: 'Make a delayed or buried message ready',
+  summary: 'Make one delayed or buried message ready, or those of a state',
   requires: forOperation('kick'),
   query: IN_GROUP,
-  body: MessageId,
-  returns: Type.Object({ kicked: Count }),
-  handle: async (call) => ({ kicked: await operate(call, 'kick', call.body) }),
-});
-
-const cancel = endpoint({
-  method: 'POST',
-  path: '/queues/:topic/cancel',
-  summary: 'Discard an unfinished message',
-  requires: forOperation('cancel'),
-  query: IN_GROUP,
   body: input({
-    ...MessageId.properties,
-    running: Type.Optional(Type.Boolean({ description: 'Also if a consumer holds it.' })),
+    ...Type.Partial(MessageId).properties,
+    state: Type.Optional(oneOf(['buried', 'delayed'], { description: 'Instead of partition and offset.' })),
+    max: Type.Optional(Type.Integer({ minimum: 1, description: 'With state. Default: all.' })),
   }),
-  returns: Done,
+  returns: Type.Object({ kicked: Count }),
   async handle(call) {
-    const states = call.body.running === true ? schemas.PEEK_STATES : undefined;
-    await operate(call, 'cancel', { ...call.body, states });
-    return { ok: true } as const;
+    const { partition, offset, state, max } = call.body;
+    if (state !== undefined && partition === undefined && offset === undefined)
+      return { kicked: await operate(call, 'kick', { state, max: max ?? 0x7fff_ffff }) };
+    if (partition === undefined || offset === undefined || state !== undefined || max !== undefined)
+      throw new ApiError(400, 'give either partition and offset, or state and perhaps max');
+    return { kicked: await operate(call, 'kick', { partition, offset }) };
   },
 });
 

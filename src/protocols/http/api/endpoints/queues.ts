@@ -4,6 +4,7 @@ import type { Static } from '@sinclair/typebox';
 import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
 import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
+import { finishedCounts, PURGED_STATES } from '../../../../message/index.ts';
 import { byQueueName, configValue, matchesQueue, queueAccounting, queueNames } from '../../../../operations/index.ts';
 import type { QueueFilter } from '../../../../operations/index.ts';
 import {
@@ -26,12 +27,14 @@ import {
   operationsOf,
   queuesOf,
   requireQueue,
+  sourceOf,
   valueOf,
   viewOf,
 } from '../queue-calls.ts';
 import {
   Count,
   Done,
+  Duration,
   input,
   Name,
   NewTopic,
@@ -45,6 +48,7 @@ import {
   SubscriptionGroup,
 } from '../schemas/index.ts';
 import type { Subscription } from '../schemas/index.ts';
+import { milliseconds } from './messages.ts';
 import { flowJson } from './queue-flow.ts';
 import type { FlowJson } from './queue-flow.ts';
 import { CreatedTopic, createTopic, topicOf } from './topics.ts';
@@ -70,6 +74,7 @@ async function subscriptionJson(
     group: group === '' ? null : group,
     instance: subscriptionInstance(topic, group),
     ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, events, finished },
+    ...finishedCounts(state),
     accounting,
     ...flow,
     deadLetters: deadLettersHidden && deadLetterQueues.length === 0 ? null : await countIn(deadLetterQueues),
@@ -286,11 +291,13 @@ const unsubscribe = endpoint({
 const purge = endpoint({
   method: 'POST',
   path: '/queues/:topic/purge',
-  summary: 'Discard the messages that no consumer holds',
+  summary: 'Discard the messages that no consumer holds, or the jobs of one state or age',
   requires: forOperation('purge'),
   needs: 'delete on the topic of a queue; for a subscription, read on the topic and delete on the group',
   query: input({
     group: SubscriptionGroup,
+    state: Type.Optional(oneOf(PURGED_STATES, { description: 'Default: ready, delayed and buried.' })),
+    olderThan: Type.Optional({ ...Duration, description: 'Only jobs that were sent, or else finished, longer ago than this.' }),
     cursor: Type.Optional(
       Type.String({ description: 'Purges in steps: send `start`, and then each returned cursor until it is null.' }),
     ),
@@ -301,7 +308,16 @@ const purge = endpoint({
     cursor: Type.Optional(Type.Union([Type.String(), Type.Null()])),
   }),
   async handle(call) {
-    const { cursor } = call.query;
+    const { cursor, state, olderThan } = call.query;
+    if (state !== undefined || olderThan !== undefined) {
+      const [operations, source] = [await operationsOf(call), sourceOf(call)];
+      const options = { state, olderThanMs: olderThan === undefined ? undefined : milliseconds('olderThan', olderThan) };
+      const send = async (from?: string) => valueOf(await operations.run('purgeByState', source, { ...options, cursor: from }));
+      let step = await send(cursor === 'start' ? undefined : cursor);
+      if (cursor !== undefined) return { purged: step.count, total: step.total, cursor: step.cursor };
+      while (step.cursor !== null) step = await send(step.cursor);
+      return { purged: step.count };
+    }
     if (cursor === undefined) return { purged: await operate(call, 'purge') };
     const { count, ...rest } = await operate(call, 'purgeStep', { cursor: cursor === 'start' ? undefined : cursor });
     return { purged: count, ...rest };

@@ -13,7 +13,7 @@ export const AttemptError = Type.Object({
 
 export const AttemptErrors = Type.Array(AttemptError, { description: 'Of the last ten attempts, oldest first.' });
 
-export const Job = Type.Object({
+export const JobStatus = Type.Object({
   partition: Count,
   offset: Count,
   state: Type.String({ description: 'That of an unfinished message, or completed, failed or removed.' }),

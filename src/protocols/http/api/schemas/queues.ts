@@ -1,6 +1,6 @@
 /** Schemas of queues, their counts, messages, settlements and traces. */
 import { Type } from '@sinclair/typebox';
-import { AttemptError, AttemptErrors } from './jobs.ts';
+import { AttemptError, AttemptErrors, JobStatus } from './jobs.ts';
 import { ConfigChanges, Count, input, Instance, Name, nullable, oneOf, Time } from './parts.ts';
 import { QueueName, StoredRecord } from './topics.ts';
 
@@ -33,6 +33,8 @@ export const Subscription = Type.Object({
   acquired: Count,
   buried: Count,
   forwarding: Count,
+  completed: Type.Integer({ description: 'Acknowledged since it was created.' }),
+  failed: Type.Integer({ description: 'Dead-lettered or dropped after a failure since it was created.' }),
   bytes: Count,
   consumers: Count,
   oldestTime: nullable(Time, 'When the oldest unfinished message was appended.'),
@@ -123,6 +125,19 @@ const Next = nullable(
   Type.String(),
   'Send it as `cursor` to continue. Null at the end; a page can be short or empty before that.',
 );
+
+export const Job = Type.Object({
+  ...JobStatus.properties,
+  message: nullable(StoredRecord, 'Null for a finished job that is neither in the history nor listed as a dead letter.'),
+});
+
+export const JobList = Type.Object({ jobs: Type.Array(Job), cursor: Next });
+
+/** Either jobId, or partition and offset. */
+export const JOB_REF = {
+  ...Type.Partial(MessageId).properties,
+  jobId: Type.Optional(Type.String({ description: 'Instead of partition and offset: the last job that took this id.' })),
+};
 
 export const Browsed = Type.Object({ ...Peeked.properties, next: Next });
 

@@ -50,7 +50,7 @@ export function messageGetHandler(broker: QueueBroker): ApiHandler {
     const topicId = broker.image().topicsByName.get(topic)?.id ?? ZERO_UUID;
     const jobs =
       outOfRange('waitMs', request.waitMs, -1, QUEUE_LIMITS.waitMs) ??
-      outOfRange('the number of offsets', offsets.length, 1, waitMs === null ? 1 : MESSAGE_BATCH_MAX) ??
+      outOfRange('the number of offsets', offsets.length, 1, MESSAGE_BATCH_MAX) ??
       (await broker.operations.as(caller, 'MessageGet').run('jobs', sourceOf(request), { partition, offsets, waitMs }));
     if (jobs.kind === 'error') {
       const isHidden = access?.allows('read', 'topic', topic) === false;

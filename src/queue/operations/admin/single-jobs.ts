@@ -1,0 +1,183 @@
+/** Finds, cancels, promotes and retries jobs that the caller names. A request takes many, so that they share a commit. */
+import type { Topic } from '../../../cluster/metadata/index.ts';
+import { readDeadLetter } from '../../../message/index.ts';
+import { hasFields, isCount } from '../../../replication/rpc/index.ts';
+import { QUEUE_GROUP } from '../../engine/index.ts';
+import type { MessageState, Outcome } from '../../engine/index.ts';
+import { mapResult, notWithin, ok } from '../../service/index.ts';
+import type { MessageId, QueueError, Result } from '../../service/index.ts';
+import { SCAN_MESSAGES } from '../browse.ts';
+import { isCursor } from '../bulk-run.ts';
+import { NOT_HELD } from '../cancel.ts';
+import { Deduplication, findJob } from '../deduplication.ts';
+import { READ } from '../operation.ts';
+import type { Call, Operation } from '../operation.ts';
+import { partitionOf } from '../partitions.ts';
+import { AdminCalls, belowLevel } from './leader-calls.ts';
+import { deadLetterQueues, decodeCursor, encodeCursor, isPlace, keeperAt, letterPage, startOf } from './places.ts';
+import type { Place } from './places.ts';
+
+interface Named {
+  readonly partition: number;
+  readonly offsets: readonly number[];
+}
+
+interface Retried {
+  /** The offsets that this step has retried. */
+  readonly retried: readonly number[];
+  /** Null at the end. */
+  readonly cursor: string | null;
+}
+
+/** A job's offset, and where its dead letter is. */
+type Letter = readonly [origin: number, topicId: string, partition: number, offset: number, appendedAt: number];
+
+interface Search {
+  readonly offsets: readonly number[];
+  readonly letters: readonly Letter[];
+  readonly place: Place;
+}
+
+const JOBS_MAX = 1000;
+/** Their dead letters have to fit into a cursor. */
+const RETRIES_MAX = 200;
+const AUDITED_IDS_MAX = 20;
+
+const areOffsets = (offsets: unknown): boolean => Array.isArray(offsets) && offsets.every(isCount);
+const NAMED = { partition: isCount, offsets: areOffsets };
+const PERMISSION = { ...READ, withoutVhostGrants: true } as const;
+const isLetter = (letter: unknown): boolean =>
+  Array.isArray(letter) && letter.length === 5 && letter.every((cell, at) => (at === 1 ? typeof cell === 'string' : isCount(cell)));
+const isSearch = hasFields({
+  offsets: areOffsets,
+  letters: (letters) => Array.isArray(letters) && letters.every(isLetter),
+  place: isPlace,
+});
+
+function invalidCall(call: Call, what: string, { offsets }: Named, most = JOBS_MAX): QueueError | null {
+  return belowLevel(call, what) ?? notWithin('the number of jobs', offsets.length, 1, most);
+}
+
+function auditText(verb: string, partition: number, offsets: readonly number[]): string | null {
+  if (offsets.length === 0) return null;
+  const ids = offsets.slice(0, AUDITED_IDS_MAX).map((offset) => `${partition}:${offset}`);
+  const more = offsets.length > ids.length ? ` and ${offsets.length - ids.length} more` : '';
+  return `${verb} ${offsets.length === 1 ? 'message' : 'messages'} ${ids.join(', ')}${more} of`;
+}
+
+const auditOf = (verb: string): Operation<Named, readonly boolean[]>['audit'] => ({
+  change: ({ partition, offsets }, done) => auditText(verb, partition, offsets.filter((_offset, at) => done?.[at] !== false)),
+  isRoutine: true,
+});
+
+function change(
+  call: Call,
+  calls: AdminCalls,
+  { partition, offsets }: Named,
+  action: 'cancel' | 'kick',
+  states: readonly MessageState[],
+): Promise<Result<readonly Outcome[]>> {
+  return partition < call.topic.partitions.length
+    ? calls.change(partitionOf(call, partition), { group: call.group, action, offsets, states })
+    : Promise.resolve(ok(offsets.map(() => 'finished')));
+}
+
+const succeeded = (outcomes: Result<readonly Outcome[]>): Result<readonly boolean[]> =>
+  mapResult(outcomes, (each) => each.map((outcome) => outcome === 'ok'));
+
+/** For each offset, whether it was cancelled. */
+export const cancelJobs: Operation<Named & { readonly running: boolean }, readonly boolean[], AdminCalls> = {
+  fields: { ...NAMED, running: (running) => typeof running === 'boolean' },
+  permission: PERMISSION,
+  allowsInternal: true,
+  check: (call, named) => invalidCall(call, 'cancelling several jobs in one request', named),
+  service: AdminCalls,
+  run: async (call, named, calls) =>
+    succeeded(await change(call, calls, named, 'cancel', named.running ? [...NOT_HELD, 'acquired'] : NOT_HELD)),
+  audit: auditOf('cancel'),
+};
+
+/** For each offset, whether it was delayed and is now ready. */
+export const promoteJobs: Operation<Named, readonly boolean[], AdminCalls> = {
+  fields: NAMED,
+  permission: PERMISSION,
+  check: (call, named) => invalidCall(call, 'promoting a job', named),
+  service: AdminCalls,
+  run: async (call, named, calls) => succeeded(await change(call, calls, named, 'kick', ['delayed'])),
+  audit: auditOf('promote'),
+};
+
+async function kickBuried(call: Call, calls: AdminCalls, queues: readonly Topic[], named: Named): Promise<Result<Retried>> {
+  return mapResult(await change(call, calls, named, 'kick', ['buried']), (outcomes) => {
+    const having = (outcome: Outcome): number[] => named.offsets.filter((_offset, at) => outcomes[at] === outcome);
+    const [offsets, place] = [having('finished'), startOf(queues[0])];
+    const isDone = offsets.length === 0 || place === null;
+    return { retried: having('ok'), cursor: isDone ? null : encodeCursor(call, { offsets, letters: [], place }) };
+  });
+}
+
+/** The letters have come through a cursor, so each is checked again: the caller may not write to another letter's origin. */
+async function redriveLetter(call: Call, calls: AdminCalls, queues: readonly Topic[], letter: Letter): Promise<Result<boolean>> {
+  const [, topicId, partition, offset] = letter;
+  const [queue, to] = [keeperAt(queues, { topicId }), { topicId, partition }];
+  const peeked = queue.kind === 'error' ? queue : await call.context.queues.calls.peek(to, { group: QUEUE_GROUP, offset });
+  if (peeked.kind === 'error') return peeked;
+  const found = readDeadLetter(peeked.value[0]?.headers ?? []);
+  if (found?.origin.topic !== call.topic.name || (found.group ?? QUEUE_GROUP) !== call.group) return ok(false);
+  const outcomes = await calls.change(to, { group: QUEUE_GROUP, action: 'redrive', offsets: [offset], states: NOT_HELD });
+  return mapResult(outcomes, ([outcome]) => outcome === 'ok');
+}
+
+async function redriveLetters(call: Call, calls: AdminCalls, queues: readonly Topic[], letters: readonly Letter[]): Promise<Result<Retried>> {
+  const results = await Promise.all(letters.map((letter) => redriveLetter(call, calls, queues, letter)));
+  const retried = results.flatMap((result, at) => (result.kind === 'ok' && result.value ? (letters[at]?.[0] ?? []) : []));
+  return results.find((result) => result.kind === 'error') ?? ok({ retried, cursor: null });
+}
+
+/** It searches to the end, and takes the newest: a queue that was created again uses the ids of its predecessor's dead letters. */
+async function searchOn(call: Call, calls: AdminCalls, queues: readonly Topic[], partition: number, search: Search): Promise<Result<Retried>> {
+  const { offsets, place } = search;
+  const page = await letterPage(call, calls, queues, place, { max: SCAN_MESSAGES, origins: { partition, offsets } });
+  if (page.kind === 'error') return page;
+  const { queue, next } = page.value;
+  const newest = new Map(search.letters.map((letter) => [letter[0], letter]));
+  for (const { headers, appendedAt, ...at } of page.value.letters) {
+    const origin = readDeadLetter(headers)?.origin.offset ?? 0;
+    if (appendedAt >= (newest.get(origin)?.[4] ?? 0)) newest.set(origin, [origin, queue.id, at.partition, at.offset, appendedAt]);
+  }
+  const letters = [...newest.values()].slice(0, RETRIES_MAX);
+  if (next === null) return redriveLetters(call, calls, queues, letters);
+  return ok({ retried: [], cursor: encodeCursor(call, { offsets, letters, place: next }) });
+}
+
+/** Kicks buried jobs, and redrives the dead letters of failed ones. Repeat it with the returned cursor. */
+export const retryJobs: Operation<Named & { readonly cursor?: string | undefined }, Retried, AdminCalls> = {
+  fields: { ...NAMED, cursor: isCursor },
+  permission: { ...PERMISSION, also: () => 'write' },
+  check: (call, named) => invalidCall(call, 'retrying a job', named, RETRIES_MAX),
+  service: AdminCalls,
+  async run(call, named, calls) {
+    const queues = deadLetterQueues(call, 'read');
+    if (queues.kind === 'error') return queues;
+    if (named.cursor === undefined) return kickBuried(call, calls, queues.value, named);
+    const search = decodeCursor<Search>(call, named.cursor, isSearch);
+    return search.kind === 'error' ? search : searchOn(call, calls, queues.value, named.partition, search.value);
+  },
+  audit: { change: ({ partition, offsets }, done) => auditText('retry', partition, done?.retried ?? offsets) },
+};
+
+/** `findJob` for each of several ids. */
+export const findJobs: Operation<{ readonly jobIds: readonly string[] }, readonly (MessageId | null)[], Deduplication> = {
+  fields: { jobIds: (ids) => Array.isArray(ids) && ids.every((id) => typeof id === 'string') },
+  permission: { topic: 'read', withoutVhostGrants: true },
+  check: (call, { jobIds }) =>
+    notWithin('the number of job ids', jobIds.length, 1, JOBS_MAX) ??
+    jobIds.map((jobId) => findJob.check?.(call, { jobId }) ?? null).find((error) => error !== null) ??
+    null,
+  service: Deduplication,
+  async run({ topic }, { jobIds }, service) {
+    const found = await Promise.all(jobIds.map((jobId) => service.findJob(topic.id, jobId)));
+    return found.find((each) => each.kind === 'error') ?? ok(found.map((each) => (each.kind === 'ok' ? each.value : null)));
+  },
+  audit: null,
+};
