@@ -65,6 +65,8 @@ export class Bounds {
   readonly #topicIds = new Set<string>();
   /** The records that those starts and topics required. */
   #required = 0;
+  /** False where the clients run a user's program, which may wait for and do any number of things. */
+  includesClients = true;
   /** The most that was seen. */
   readonly most = { step: 0, files: 0, ends: 0, planned: 0, decisions: 0, peers: 0, clients: 0, disk: 0 };
 
@@ -80,7 +82,7 @@ export class Bounds {
     const done = count - this.#count;
     this.#count = count;
     if (machine >= 0) checked('L6');
-    if (machine >= 0 && done > this.most.step) {
+    if (machine >= 0 && done > this.most.step && this.#isBounded(machine)) {
       this.most.step = done;
       if (done > STEP_MAX)
         violated('L6', `${world.machines()[machine]?.name} performed ${done} operations in one event`);
@@ -120,7 +122,13 @@ export class Bounds {
     if (openEnds > machines * ENDS_MAX) violated('L6', `${machines} machines have ${openEnds} open sockets`);
     const { waiting } = world.scheduler;
     this.most.planned = Math.max(this.most.planned, waiting / machines);
-    if (waiting > machines * PLANNED_MAX) violated('L6', `${waiting} events wait for ${machines} machines`);
+    if (waiting <= machines * PLANNED_MAX) return;
+    const counted = this.includesClients ? waiting : world.scheduler.waitingFor((machine) => this.#isBounded(machine));
+    if (counted > machines * PLANNED_MAX) violated('L6', `${counted} events wait for ${machines} machines`);
+  }
+
+  #isBounded(machine: number): boolean {
+    return this.includesClients || this.#cluster.numberOn(machine) !== 0;
   }
 
   /** The links that have a bandwidth, each as `1>2` for that from node 1 to node 2. */

@@ -67,7 +67,7 @@ export async function startTestCluster(options: StartClusterOptions): Promise<Te
     if (problem !== null) throw new RangeError(problem);
     layout.place(cluster.machine(at + 1), rack);
   }
-  new Invariants(cluster).watch();
+  new Invariants(cluster).watch().bounds.includesClients = false;
   await cluster.startAll();
   return new TestCluster(cluster, layout);
 }

@@ -58,6 +58,11 @@ export class EventQueue {
     return this.#heap.filter((event) => event.owner === owner && !event.cancelled);
   }
 
+  /** It visits every event. */
+  count(isCounted: (event: SimEvent) => boolean): number {
+    return this.#heap.filter((event) => !event.cancelled && isCounted(event)).length;
+  }
+
   push(event: SimEvent): void {
     this.#heap.push(event);
     this.#rise(this.#heap.length - 1);

@@ -41,6 +41,11 @@ export class Scheduler {
     return this.#queue.size;
   }
 
+  /** Events that wait for some of the machines. It visits every event. */
+  waitingFor(isCounted: (machine: number) => boolean): number {
+    return this.#queue.count(({ owner }) => owner !== null && isCounted(owner.machine));
+  }
+
   /** Calls `callback` after `delay` virtual milliseconds (0: a later turn of the same instant). */
   schedule(owner: EventOwner | null, kind: TraceKind, delay: number, callback: () => void): SimEvent {
     assert(delay >= 0, () => `an event must not lie in the past, its delay is ${delay}`);

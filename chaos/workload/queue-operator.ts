@@ -1,7 +1,8 @@
-/** An operator who kicks buried and delayed messages, cancels messages, and redrives dead letters. */
+/** An operator who kicks, promotes and cancels messages, and redrives or retries dead letters. */
 import type { Random } from '../../raft/index.ts';
-import { MessageAdmin, QueueAdmin } from '../../src/client/index.ts';
+import { MessageAdmin, QueueAdmin, SingleJobs } from '../../src/client/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
+import { readDeadLetter } from '../../src/message/index.ts';
 import { violated } from './history.ts';
 import { PacedUser } from './paced-user.ts';
 import type { PacedUserOptions } from './paced-user.ts';
@@ -29,17 +30,38 @@ export class QueueOperator extends PacedUser {
   protected override async act(): Promise<void> {
     const { topic, random, redrives } = this.#options;
     const max = 1 + random.below(4);
-    if (redrives !== undefined) return void (await new MessageAdmin(this.#client).redrive(redrives, { max }));
+    if (redrives !== undefined) return this.#redrive(redrives, max);
     const admin = new QueueAdmin(this.#client);
     const state = random.below(2) === 0 ? 'buried' : 'delayed';
-    if (random.below(3) > 0) return void (await admin.kick({ topic }, state, max));
-    const [chosen] = await admin.peek({ topic }, { state: random.below(2) === 0 ? 'ready' : state, max });
-    if (chosen === undefined) return;
-    const ledger = this.#stage.invariants.queues.ledger(topic, chosen.partition);
-    ledger.cancelled.add(chosen.offset);
-    const message = ledger.messages.get(chosen.offset);
-    if (message === undefined) violated('Q1', `a peek showed ${ledger.name}@${chosen.offset}, which is not committed`);
-    if ((await admin.cancel({ topic }, chosen)) && message.state !== 'done')
+    if (random.below(3) > 0) {
+      if (state === 'buried' || max % 2 === 0) return void (await admin.kick({ topic }, state, max));
+      const { promote } = new SingleJobs(this.#client, { topic });
+      const delayed = await admin.peek({ topic }, { state, max });
+      return void (await Promise.all(
+        delayed.map(({ partition, offset }) => promote.add({ topic, partition, offset })),
+      ));
+    }
+    const peeked = await admin.peek({ topic }, { state: random.below(2) === 0 ? 'ready' : state, max });
+    const jobs = new SingleJobs(this.#client, { topic });
+    await Promise.all(peeked.slice(0, 2).map(({ partition, offset }) => this.#cancel(jobs, partition, offset)));
+  }
+
+  async #cancel(jobs: SingleJobs, partition: number, offset: number): Promise<void> {
+    const { topic } = this.#options;
+    const ledger = this.#stage.invariants.queues.ledger(topic, partition);
+    ledger.cancelled.add(offset);
+    const message = ledger.messages.get(offset);
+    if (message === undefined) violated('Q1', `a peek showed ${ledger.name}@${offset}, which is not committed`);
+    if ((await jobs.cancel.add({ topic, partition, offset })) && message.state !== 'done')
       violated('Q2', `the cancellation of ${message.name} was confirmed, but it is ${message.state}`);
+  }
+
+  async #redrive(queue: string, max: number): Promise<void> {
+    if (max > 1) return void (await new MessageAdmin(this.#client).redrive(queue, { max }));
+    const [first] = await new QueueAdmin(this.#client).peek({ topic: queue }, { state: 'ready', max });
+    const letter = readDeadLetter(first?.headers ?? []);
+    if (letter === null) return;
+    const source = { topic: letter.origin.topic, group: letter.group ?? undefined };
+    await new SingleJobs(this.#client, source).retry.add(letter.origin);
   }
 }

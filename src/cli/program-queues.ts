@@ -6,6 +6,7 @@ import type { On } from './program-shared.ts';
 
 const INT32_MAX = 0x7fff_ffff;
 const MESSAGES_MAX = 10_000;
+const PURGED_STATES = ['ready', 'delayed', 'buried', 'completed', 'failed', 'removed'] as const;
 
 const withGroup = (command: Command): Command =>
   command.option('-g, --group <group>', 'the subscription of this group, on a topic with subscriptions');
@@ -62,10 +63,16 @@ function addQueueAdmin(queue: Command, on: On): void {
     onQueue(queue, 'describe', 'show the policy and counts of a queue, and where its messages went'),
     async (context, [name = '']) => (await load()).describeQueue(context, name),
   );
-  const purge = withGroup(onQueue(queue, 'purge', 'discard all ready, delayed and buried messages')).option(
-    '--erase-history',
-    'also make all finished and purged messages unreadable',
-  );
+  const purge = withGroup(
+    onQueue(queue, 'purge', 'discard all ready, delayed and buried messages, or jobs by state and age'),
+  )
+    .option(
+      '--state <state>',
+      'only ready, delayed, buried, completed, failed or removed jobs',
+      choice('--state', PURGED_STATES),
+    )
+    .option('--older-than <duration>', 'only jobs that were sent, or else finished, longer ago than this')
+    .option('--erase-history', 'also make all finished and purged messages unreadable');
   on(purge, async (context, [name = ''], options) => (await load()).purgeQueue(context, name, options));
   const kick = withGroup(onQueue(queue, 'kick', 'make buried messages ready'))
     .option('--delayed', 'kick delayed messages instead')
@@ -90,14 +97,27 @@ function addUpdate(queue: Command, on: On): void {
   );
 }
 
-function addCancel(queue: Command, on: On): void {
-  const cancel = withGroup(onQueue(queue, 'cancel', 'discard one unfinished message'))
-    .option('--id <id>', 'the message id, such as emails:0:17', gather)
-    .option('--job-id <id>', 'the job id that it was sent with', gather)
-    .option('--running', 'also if a consumer holds it');
+function addJobCommands(queue: Command, on: On): void {
+  const load = () => import('./commands/queue-jobs.ts');
+  const jobs = withGroup(onQueue(queue, 'jobs', 'list jobs page by page, finished or not'))
+    .option('--state <states>', 'comma-separated, such as delayed,failed,completed (default: all unfinished)', gather)
+    .option('--tag <tag>', 'only jobs with this tag')
+    .option('-n, --max <count>', 'most jobs to show (default 10)', wholeNumber('--max', 1, 1000))
+    .option('--cursor <cursor>', 'continue after the page that printed it');
+  examples(jobs, ['queue jobs emails --state failed', 'queue jobs emails --state ready,delayed --tag welcome']);
+  on(jobs, async (context, [name = ''], options) => (await load()).showJobs(context, name, options));
+  const onJob = (name: string, description: string): Command =>
+    withGroup(onQueue(queue, name, description))
+      .option('--id <id>', 'the message id, such as emails:0:17', gather)
+      .option('--job-id <id>', 'the job id that it was sent with', gather);
+  const cancel = onJob('cancel', 'discard one unfinished message').option('--running', 'also if a consumer holds it');
   examples(cancel, ['queue cancel emails --id emails:0:17', 'queue cancel emails --job-id reminder-7 --running']);
-  on(cancel, async (context, [name = ''], options) =>
-    (await import('./commands/queue-cancel.ts')).cancelMessage(context, name, options),
+  on(cancel, async (context, [name = ''], options) => (await load()).cancelMessage(context, name, options));
+  on(onJob('promote', 'make one delayed job ready'), async (context, [name = ''], options) =>
+    (await load()).promoteJob(context, name, options),
+  );
+  on(onJob('retry', 'run one buried or dead-lettered job again'), async (context, [name = ''], options) =>
+    (await load()).retryJob(context, name, options),
   );
 }
 
@@ -267,7 +287,7 @@ export function addQueueCommands(program: Command, on: On): void {
   addPause(queue, on);
   addSubscribe(queue, on);
   addQueueMessages(queue, on);
-  addCancel(queue, on);
+  addJobCommands(queue, on);
   addHistoryCommands(queue, on);
   addDeadLetterCommands(program.command('dlq').description('inspect and redrive dead letters'), on);
   addLookupCommands(program.command('message').description('show, find and trace the messages of a queue'), on);

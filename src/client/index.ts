@@ -81,6 +81,8 @@ export { listOffsets } from './log-offsets.ts';
 export { decideHalf, pollCheckBacks, prepareHalf } from './queue/half-requests.ts';
 export { MessageAdmin } from './queue/message-admin.ts';
 export { findJob } from './api/jobs/job-ids.ts';
+export { listJobs } from './api/jobs/job-list.ts';
+export { SingleJobs } from './api/jobs/single-jobs.ts';
 export { getJob, JobError } from './api/jobs/job-results.ts';
 export type { Job } from './api/jobs/result-types.ts';
 export { HistoryAdmin } from './queue/history-admin.ts';

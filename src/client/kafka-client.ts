@@ -30,6 +30,8 @@ import { hedge, HEDGE_MS } from './hedge.ts';
 import { clusterViewOf, isUndecided, metadataAfter, NO_METADATA } from './cluster-metadata.ts';
 import type { ClusterMetadata, KnownPartition, KnownTopic } from './cluster-metadata.ts';
 import { LinkPool } from './link-pool.ts';
+import { RequestLanes } from './request-lanes.ts';
+import type { Lane } from './request-lanes.ts';
 import { Silences } from './silences.ts';
 
 /**
@@ -89,6 +91,9 @@ export class KafkaClient {
   #firstNode: FirstNode | null = null;
   /** See `waitsForFirstNode`. Null until the first request. */
   #waitsUntil: number | null = null;
+  #admin: KafkaClient | null = null;
+  /** Only of an {@link admin}. */
+  #lanes: RequestLanes | null = null;
   #closed = false;
 
   /** @param binding that of another client, which must be closed last. The two then move together. */
@@ -158,6 +163,15 @@ export class KafkaClient {
     return child;
   }
 
+  /** A fork for calls that may be slow. Its requests wait neither behind each other nor in front of this client's sends. */
+  get admin(): KafkaClient {
+    if (this.#admin === null) {
+      this.#admin = this.fork();
+      this.#admin.#lanes = new RequestLanes();
+    }
+    return this.#admin;
+  }
+
   /** Drops what this client and its forks know of a topic that has been deleted. */
   forget(topic: string): void {
     const topics = new Map(this.#metadata.topics);
@@ -172,6 +186,8 @@ export class KafkaClient {
     body: Encodable<Api['request']>,
     timeoutMs = this.requestTimeoutMs,
   ): Promise<Decoded<Api['response']>> {
+    if (this.#lanes !== null)
+      return this.#lanes.use(node, async (lane) => (await this.link(node, lane)).request(api, body, timeoutMs));
     const link = await this.link(node);
     return link.request(api, body, timeoutMs);
   }
@@ -182,7 +198,7 @@ export class KafkaClient {
    * @param purpose names a dedicated connection. A node overlaps only consecutive requests of one API, so any other request
    *   between them waits for all earlier ones and holds up all later ones.
    */
-  link(node: number, purpose?: 'commits'): Promise<BrokerLink> {
+  link(node: number, purpose?: 'commits' | Lane): Promise<BrokerLink> {
     const address = this.#metadata.brokers.get(node);
     if (address === undefined)
       return Promise.reject(new ClientError('unreachable', `node ${node} is not in the cluster's metadata`));
@@ -313,13 +329,17 @@ export class KafkaClient {
   }
 
   /** Does `work` until it succeeds, fails for good, or the time of the call is over; the last error then stands. */
-  async retry<T>(work: () => Promise<T>, timeoutMs = this.callTimeoutMs): Promise<T> {
+  async retry<T>(
+    work: () => Promise<T>,
+    timeoutMs = this.callTimeoutMs,
+    givesUp?: (error: ClientError) => boolean,
+  ): Promise<T> {
     const deadline = this.ports.clock.now() + timeoutMs;
     for (let attempt = 0; ; attempt += 1) {
       try {
         return await work();
       } catch (error) {
-        const again = error instanceof ClientError && error.retriable && !this.#closed;
+        const again = error instanceof ClientError && error.retriable && !this.#closed && givesUp?.(error) !== true;
         if (!again || this.ports.clock.now() >= deadline) throw error;
       }
       // A node that is fenced or cut off keeps answering with outdated metadata, so the next attempt asks another.

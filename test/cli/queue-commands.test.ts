@@ -4,7 +4,7 @@ import { startCluster } from '../../chaos/testing.ts';
 import { listDeadLetterQueues, redriveDeadLetters, showDeadLetters } from '../../src/cli/commands/dlq.ts';
 import { showMessage } from '../../src/cli/commands/message-show.ts';
 import { findMessages, traceMessage } from '../../src/cli/commands/message.ts';
-import { cancelMessage } from '../../src/cli/commands/queue-cancel.ts';
+import { cancelMessage, promoteJob, retryJob, showJobs } from '../../src/cli/commands/queue-jobs.ts';
 import { peekQueue, receiveFromQueue, sendToQueue } from '../../src/cli/commands/queue-messages.ts';
 import {
   createQueue,
@@ -187,4 +187,23 @@ it('updates only the given configs of a queue or an existing subscription', asyn
   await expect(run(updateQueue, 't', { group: 'h', maxAttempts: 2 })).rejects.toThrow('no subscription');
   await expect(run(updateQueue, 'q', {})).rejects.toThrow('nothing to change');
   await expect(run(updateQueue, 'q', { unset: ['queue.mode'] })).rejects.toThrow('queue.mode');
+});
+
+it('lists, promotes, retries and purges jobs by state', async () => {
+  const [later] = await run(sendToQueue, 'q', 'later', { delay: '1h' });
+  for (const value of ['bad', 'worse']) await run(sendToQueue, 'q', value, {});
+  await run(receiveFromQueue, 'q', { settle: 'reject', max: 2 });
+  await cluster.pass(1000);
+  const jobs = await run(showJobs, 'q', { state: ['failed,delayed'] });
+  expect(jobs.map(({ state, message }) => `${state} ${message.value}`)).toEqual([
+    'delayed later',
+    'failed bad',
+    'failed worse',
+  ]);
+  expect(await run(promoteJob, 'q', { id: [later.id] })).toMatchObject([{ promoted: true }]);
+  await expect(run(promoteJob, 'q', { id: [later.id] })).rejects.toThrow('is not a delayed job');
+  expect(await run(retryJob, 'q', { id: [jobs[1].id] })).toMatchObject([{ retried: true }]);
+  expect(await run(purgeQueue, 'q', { state: 'failed', olderThan: '100ms' })).toMatchObject([{ purged: 1 }]);
+  expect(await run(describeQueue, 'q')).toMatchObject([{ subscriptions: [{ completed: 0, failed: 2 }] }]);
+  await expect(run(showJobs, 'q', { state: ['done'] })).rejects.toThrow('is not one of');
 });

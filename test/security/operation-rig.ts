@@ -5,6 +5,8 @@ import { serveApi } from '../rigs/http-api-rig.ts';
 import { acl, passwordOf, SaslCluster } from './sasl-cluster.ts';
 
 const DELAYED = { partition: 0, offset: 0 };
+const FIRST = { partition: 0, offsets: [0] };
+const generic = (operation, input) => ['queueOperation', { operation, input: Buffer.from(JSON.stringify(input)) }];
 const AT = 'partition=0&offset=0';
 const RANGE = { from: -1, to: -1, causes: [], maxMessages: 9, cursor: null };
 const SCHEDULE = { name: 'new', cron: null, timeZone: null, everyMs: 3_600_000, missed: 'latest' };
@@ -39,6 +41,20 @@ export const REQUESTS = {
     http: ['POST /kick', DELAYED],
   },
   cancel: { groups: BOTH, kafka: ['queueControl', { action: 'cancel', ...DELAYED }], http: ['POST /cancel', DELAYED] },
+  cancelJobs: { groups: BOTH, isChange: true, kafka: generic('cancelJobs', { ...FIRST, running: false }) },
+  promoteJobs: { groups: BOTH, kafka: generic('promoteJobs', FIRST), http: ['POST /promote', DELAYED] },
+  retryJobs: {
+    groups: BOTH,
+    kafka: generic('retryJobs', { partition: 0, offsets: [2] }),
+    http: ['POST /retry', { partition: 0, offset: 2 }],
+  },
+  purgeByState: {
+    groups: BOTH,
+    kafka: generic('purgeByState', { state: 'delayed' }),
+    http: ['POST /purge?state=delayed'],
+  },
+  list: { groups: BOTH, kafka: generic('list', { max: 9 }), http: ['GET /jobs'] },
+  findJobs: { groups: QUEUE, kafka: generic('findJobs', { jobIds: ['j'] }) },
   peek: {
     groups: BOTH,
     kafka: ['queuePeek', { state: 'delayed', maxMessages: 9, maxBytes: 9999, ...DELAYED }],

@@ -43,6 +43,7 @@ class PurgeRounds {
     };
     await orClientError(this.#client.queue(name, { config }));
     await user.pause(300);
+    if (this.#owed % 3 === 2) await this.#purgeDelayed();
     const least = this.#owed;
     const later: Promise<void>[] = [];
     const most = least + this.#left + this.#unconfirmed;
@@ -54,6 +55,14 @@ class PurgeRounds {
     checked('J10');
     if (purged < least || purged > most)
       ledger.report('J10', `a purge of ${name} returned ${purged}, but ${least} to ${most} messages were waiting`);
+  }
+
+  /** If its count is wrong, so is that of the next purge. */
+  async #purgeDelayed(): Promise<void> {
+    const purged = await orClientError(this.#queue.purge({ state: 'delayed' }));
+    const taken = purged instanceof ClientError ? this.#owed : Math.min(purged, this.#owed);
+    if (purged instanceof ClientError) this.#left += taken;
+    this.#owed -= taken;
   }
 
   async #send(count: number): Promise<void> {

@@ -12,7 +12,7 @@ import { facts, printable, printableLines } from '../output.ts';
 import type { Cell } from '../output.ts';
 import { deadLetterTargets } from './dead-letter-places.ts';
 import { peekStates } from './queue-messages.ts';
-import { messageIdOption, messageJson, preview } from './queue-output.ts';
+import { jobMessageJson, messageIdOption, preview } from './queue-output.ts';
 import { requireSource } from './queue.ts';
 import type { GroupOption } from './queue.ts';
 
@@ -103,15 +103,6 @@ export async function showMessage(context: CliContext, id: string, options: Grou
   if (job === null) return followToDeadLetter(context, place, options.group);
   const { message, progress, result, ...status } = job;
   const deadLetter = message && readDeadLetter(message.rawHeaders);
-  const record =
-    message &&
-    messageJson(place.topic, {
-      ...place,
-      timestamp: message.timestamp,
-      key: message.rawKey,
-      value: message.value,
-      headers: message.rawHeaders,
-    });
   const rows: readonly (readonly [string, Cell])[] = [
     ['id', job.id],
     ['state', `${job.state} (${job.cause})`],
@@ -136,7 +127,7 @@ export async function showMessage(context: CliContext, id: string, options: Grou
       vhost,
       progress: reportJson(progress),
       result: reportJson(result),
-      message: record,
+      message: jobMessageJson(message),
       deadLetter,
     },
     table: () => [facts(rows.filter(([, cell]) => cell !== null)), ...errors].join('\n\n'),

@@ -1,6 +1,6 @@
 /** How the queue commands read durations, and show durations and messages. */
 import { messageId, parseMessageId } from '../../client/index.ts';
-import type { StoredRecord } from '../../client/index.ts';
+import type { Job, StoredRecord } from '../../client/index.ts';
 import { millisecondsOrNull } from '../../platform/units/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { recordJson } from './record-json.ts';
@@ -49,4 +49,10 @@ export function messageJson(
   const { partition, offset, timestamp } = message;
   const record = recordJson(topic, partition, { ...message, storedTimestamp: timestamp, sequence: -1 });
   return { id: messageId({ topic, partition, offset }), ...record };
+}
+
+export function jobMessageJson(message: Job['message']): { readonly id: string } | null {
+  if (message === null) return null;
+  const { topic, partition, offset, timestamp, rawKey: key, value, rawHeaders: headers } = message;
+  return messageJson(topic, { partition, offset, timestamp, key, value, headers });
 }

@@ -14,6 +14,8 @@ import { invalidTopicName } from '../../cluster/metadata/index.ts';
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import { byQueueName, matchesQueue, queueAccounting, queueLabel, queueNames } from '../../operations/index.ts';
 import type { QueueAccounting, QueueFilter, QueueNames } from '../../operations/index.ts';
+import { finishedCounts } from '../../message/index.ts';
+import type { PurgedState } from '../../message/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -196,7 +198,11 @@ function withAccounting(found: QueueDescription): object {
   return {
     ...found,
     ...namesOfQueue(found),
-    subscriptions: found.subscriptions.map((each) => ({ ...each, accounting: accountingOf(each) })),
+    subscriptions: found.subscriptions.map((each) => ({
+      ...each,
+      ...finishedCounts(each),
+      accounting: accountingOf(each),
+    })),
   };
 }
 
@@ -237,6 +243,7 @@ async function subscriptionText(context: CliContext, counts: SubscriptionCounts)
     ...(await groupDefaults(context, counts)),
     ...COUNT_HEADERS.map((header, at) => [header, cells[at] ?? null] as const),
     ['forwarding', counts.forwarding],
+    ...Object.entries(finishedCounts(counts)),
     ...counts.deadLetterQueues.map((name) => ['dead letters', queueLabel(queueNames(name))] as const),
     ['size', bytesText(counts.bytes)],
     ['deliveries', counts.events['delivered'] ?? 0],
@@ -332,13 +339,19 @@ export async function subscribeGroup(context: CliContext, name: string, options:
 export async function purgeQueue(
   context: CliContext,
   name: string,
-  options: GroupOption & { readonly eraseHistory?: boolean },
+  options: GroupOption & { readonly eraseHistory?: boolean; readonly state?: PurgedState; readonly olderThan?: string },
 ): Promise<void> {
+  const { state, olderThan } = options;
+  const only = { state, olderThanMs: olderThan === undefined ? undefined : durationOption('--older-than', olderThan) };
+  const isAll = state === undefined && olderThan === undefined;
+  if (!isAll && options.eraseHistory === true)
+    throw new CliError(EXIT.usage, '--erase-history erases all finished jobs: leave out --state and --older-than');
   const source = await requireSource(context, name, options);
   const { kafka } = context.access;
   const erases = options.eraseHistory === true;
   const purged = await withProgress(context, (showLine) => {
     const onProgress = (count: number, total: number): void => showLine(`purged ${count} of ${total}`);
+    if (!isAll) return new QueueAdmin(kafka).purgeOnly(source, only, onProgress);
     return erases
       ? new HistoryAdmin(kafka, source).purgeAndErase(onProgress)
       : new QueueAdmin(kafka).purge(source, onProgress);
@@ -347,7 +360,7 @@ export async function purgeQueue(
     context,
     source,
     { purged },
-    `purged ${counted(purged, 'message')} ${erases ? 'and erased the history of' : 'from'}`,
+    `purged ${counted(purged, state === undefined ? 'message' : `${state} message`)} ${erases ? 'and erased the history of' : 'from'}`,
   );
 }
 

@@ -5,7 +5,7 @@ import { refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { sourceName } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
-import { onQueueNode } from './queue-route.ts';
+import { onQueueNode, untilDeleted } from './queue-route.ts';
 
 export type JobsResponse = Decoded<typeof API_TABLE.messageGet.schema.response>;
 export type FoundJob = JobsResponse['messages'][number];
@@ -32,5 +32,5 @@ export function getJobs(
     refuseUnlessOk(response.errorCode, `look up a job of ${sourceName(source)}`, response.errorMessage);
     return response;
   };
-  return onQueueNode(kafka, topic, request, Math.max(0, waitMs));
+  return onQueueNode(kafka, topic, request, Math.max(0, waitMs), untilDeleted(kafka));
 }

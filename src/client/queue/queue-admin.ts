@@ -1,6 +1,7 @@
 /** Inspects and changes queues and subscriptions, with retries. Rejects with `ClientError`. */
 import { API_TABLE, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
+import type { PurgedState } from '../../message/index.ts';
 import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { queueOperation } from './queue-operation.ts';
@@ -60,6 +61,11 @@ export interface QueueDescription {
 
 /** `count` of about `total` messages are done. */
 export type OnProgress = (count: number, total: number) => void;
+
+export interface PurgeSelection {
+  readonly state: PurgedState | undefined;
+  readonly olderThanMs: number | undefined;
+}
 
 interface Step {
   readonly count: number;
@@ -173,6 +179,11 @@ export class QueueAdmin {
   /** Discards the messages that no consumer holds, and resolves to their number. */
   purge(source: QueueSource, onProgress?: OnProgress): Promise<number> {
     return this.#inSteps(source, 'purgeStep', {}, onProgress);
+  }
+
+  /** Discards the jobs of one state or age, finished or not, and resolves to their number. */
+  purgeOnly(source: QueueSource, only: PurgeSelection, onProgress?: OnProgress): Promise<number> {
+    return this.#inSteps(source, 'purgeByState', only, onProgress);
   }
 
   /** Discards one message. False if it is finished or, without `running`, a consumer holds it. */

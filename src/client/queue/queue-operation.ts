@@ -11,13 +11,19 @@ export function queueOperation<Output>(
   operation: string,
   source: QueueSource,
   input: object,
+  givesUp?: (error: ClientError) => boolean,
 ): Promise<Output> {
   const [{ schema }, { topic, group = '' }] = [API_TABLE.queueOperation, source];
   const request = { topic, group, operation, input: Buffer.from(JSON.stringify(input)) };
-  return onQueueNode(kafka, topic, async (node) => {
+  const send = async (node: number): Promise<Output> => {
     const { errorCode, errorMessage, output } = await kafka.on(node, schema, request);
-    refuseUnlessOk(errorCode, `${operation.replace(/Step$/, '')} on ${sourceName(source)}`, errorMessage);
+    refuseUnlessOk(
+      errorCode,
+      `${operation.replace(/(Step|Jobs|ByState)$/, '')} on ${sourceName(source)}`,
+      errorMessage,
+    );
     if (output === null) throw new ClientError('protocol', 'empty QueueOperation response');
     return JSON.parse(Buffer.from(output).toString()) as Output;
-  });
+  };
+  return onQueueNode(kafka, topic, send, 0, givesUp);
 }

@@ -6,6 +6,7 @@ import type { QueueSource, ReceivedMessage, ReceiveRequest } from './queue-reque
 
 /** A long wait is split, so that a node that has stopped responding is noticed. */
 const POLL_WAIT_MAX_MS = 5000;
+const MISSING_MS = 3000;
 
 /** `failed` is the node of the last failed attempt. It is chosen only if there is no other. */
 export async function queueNode(kafka: KafkaClient, topic: string, failed: number | null = null): Promise<number> {
@@ -26,19 +27,29 @@ export async function queueNode(kafka: KafkaClient, topic: string, failed: numbe
   return node;
 }
 
+/** For one call: true once every attempt for some time has found its topic missing. A node may lag behind a creation briefly. */
+export function untilDeleted({ ports: { clock } }: KafkaClient): (error: ClientError) => boolean {
+  let missingSince: number | null = null;
+  return ({ code }) => {
+    missingSince = code === 'UNKNOWN_TOPIC_OR_PARTITION' ? (missingSince ?? clock.now()) : null;
+    return missingSince !== null && clock.now() - missingSince >= MISSING_MS;
+  };
+}
+
 /** Retries `request` on other nodes until it succeeds or the client's call timeout is over. A long poll adds `waitMs`. */
 export function onQueueNode<T>(
   kafka: KafkaClient,
   topic: string,
   request: (node: number) => Promise<T>,
   waitMs = 0,
+  givesUp?: (error: ClientError) => boolean,
 ): Promise<T> {
   let last: number | null = null;
   const attempt = async (): Promise<T> => {
     last = await queueNode(kafka, topic, last);
     return request(last);
   };
-  return kafka.within(kafka.retry(attempt), kafka.strictTimeoutMs + waitMs);
+  return kafka.within(kafka.retry(attempt, undefined, givesUp), kafka.strictTimeoutMs + waitMs);
 }
 
 /** Waits up to `waitMs` for messages, across node failures. */

@@ -7,14 +7,13 @@ export const messageGet = {
   key: 21_011,
   name: 'MessageGet',
   ...FIRST,
-  versions: [0, 1],
   request: {
     topic: 'string',
     group: 'string',
     partition: 'int32',
     offsets: 'int64[]',
     /**
-     * -1: describe the first of the messages that fit, with their content where it is kept. Version 0 takes only one.
+     * -1: describe the first of the messages that fit, with their content where it is kept. Release 0.8.0 takes only one.
      * Otherwise the response leaves out the messages that may still be processed, and waits this long for the first outcome.
      */
     waitMs: 'int32',

@@ -122,7 +122,11 @@ export class Browser {
     );
   }
 
-  async page({ topic, group }: Pick<Call, 'topic' | 'group'>, options: BrowseOptions, scansMax = LIMITS.scans): Promise<Result<BrowsedPage>> {
+  async page(
+    { topic, group }: Pick<Call, 'topic' | 'group'>,
+    options: BrowseOptions,
+    scansMax = LIMITS.scans,
+  ): Promise<Result<BrowsedPage>> {
     const { max, from = { partition: 0, offset: 0 }, ...match } = options;
     const { id: topicId, partitions } = topic;
     const messages: PeekedMessage[] = [];

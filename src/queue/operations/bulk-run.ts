@@ -105,7 +105,14 @@ async function begin(call: Call, { action, max = Infinity }: BulkPlan): Promise<
 async function advance(call: Call, { action, only }: BulkPlan, current: BulkRun): Promise<Result<BulkRun>> {
   const [{ context, group }, { run }] = [call, current];
   const steps = current.parts.map(async ({ partition, id, ...from }) => {
-    const step = await context.queues.calls.bulkStep(partitionOf(call, partition), { group, action, id, run, from, ...(only && { only }) });
+    const step = await context.queues.calls.bulkStep(partitionOf(call, partition), {
+      group,
+      action,
+      id,
+      run,
+      from,
+      ...(only && { only }),
+    });
     if (step.kind === 'error') return step;
     return step.value === 'other' ? OTHER_SUBSCRIPTION : ok<Part>({ ...step.value, partition, id });
   });

@@ -2,8 +2,11 @@
 import { HEADER_LIMITS } from '../../../message/index.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import { queueOperation } from '../../queue/queue-operation.ts';
+import { untilDeleted } from '../../queue/queue-route.ts';
 import { invalid, text } from '../arguments.ts';
 import type { MessagePlace } from '../message.ts';
+
+type Found = Omit<MessagePlace, 'topic'> | null;
 
 export function checkedJobId(value: unknown): string {
   const jobId = text('jobId', value);
@@ -15,6 +18,17 @@ export function checkedJobId(value: unknown): string {
 
 /** The last job that took the id. Callers go on with its position, so that a retried cancel cannot hit its successor. */
 export async function findJob(kafka: KafkaClient, topic: string, jobId: string): Promise<MessagePlace | null> {
-  const found = await queueOperation<Omit<MessagePlace, 'topic'> | null>(kafka, 'findJob', { topic }, { jobId });
+  const found = await queueOperation<Found>(kafka, 'findJob', { topic }, { jobId }, untilDeleted(kafka));
   return found && { topic, ...found };
+}
+
+/** One id goes by the operation that every release serves. */
+export async function findJobs(
+  kafka: KafkaClient,
+  topic: string,
+  jobIds: readonly [string, ...string[]],
+): Promise<readonly (MessagePlace | null)[]> {
+  if (jobIds.length === 1) return [await findJob(kafka, topic, jobIds[0])];
+  const all = await queueOperation<readonly Found[]>(kafka, 'findJobs', { topic }, { jobIds }, untilDeleted(kafka));
+  return all.map((found) => found && { topic, ...found });
 }

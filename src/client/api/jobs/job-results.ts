@@ -16,9 +16,9 @@ import { sourceName } from '../../queue/queue-requests.ts';
 import type { QueueSource } from '../../queue/queue-requests.ts';
 import { shareIdentity } from '../../../../raft/error-identity.ts';
 import { checkOptions, durationWithin, invalid } from '../arguments.ts';
-import { findJob } from './job-ids.ts';
 import { messageId, RecordMessage } from '../message.ts';
 import type { MessagePlace } from '../message.ts';
+import { onAbort } from '../shared-abort.ts';
 import type { AttemptError, Job, JobState, ResultOptions } from './result-types.ts';
 
 const LONG_WAIT_MS = 1000;
@@ -51,7 +51,7 @@ export class JobError extends Error {
 }
 shareIdentity(JobError, 'JobError');
 
-function jobOf(topic: string, topicId: string, partition: number, found: FoundJob): Job {
+export function jobOf(topic: string, topicId: string, partition: number, found: FoundJob): Job {
   const [progress, result] = [decodeReport(found.progress), decodeReport(found.result)];
   return {
     id: messageId({ topic, partition, offset: found.offset }),
@@ -68,14 +68,28 @@ function jobOf(topic: string, topicId: string, partition: number, found: FoundJo
   };
 }
 
+/** A response stops at its size limit, so this may take several. */
+export async function getPlacedJobs(
+  kafka: KafkaClient,
+  source: QueueSource,
+  { partition, offsets }: { readonly partition: number; readonly offsets: readonly number[] },
+): Promise<readonly (Job | null)[]> {
+  const jobs: (Job | null)[] = [];
+  while (jobs.length < offsets.length) {
+    const { topicId, messages } = await getJobs(kafka, source, partition, offsets.slice(jobs.length));
+    if (messages.length === 0) throw new ClientError('protocol', 'empty MessageGet response');
+    for (const found of messages)
+      jobs.push(found.state === 'unknown' ? null : jobOf(source.topic, topicId, partition, found));
+  }
+  return jobs;
+}
+
 export async function getJob(
   kafka: KafkaClient,
   source: QueueSource,
   { partition, offset }: MessagePlace,
 ): Promise<Job | null> {
-  const { topicId, messages } = await getJobs(kafka, source, partition, [offset]);
-  const [found] = messages;
-  return found === undefined || found.state === 'unknown' ? null : jobOf(source.topic, topicId, partition, found);
+  return (await getPlacedJobs(kafka, source, { partition, offsets: [offset] }))[0] ?? null;
 }
 
 interface Caller {
@@ -100,7 +114,7 @@ interface PartitionWaits {
   readonly polls: Set<number>;
 }
 
-/** A topic that stays unknown for a whole call timeout was deleted. */
+/** A topic that stays unknown was deleted. */
 const isOutage = (error: unknown): boolean =>
   error instanceof ClientError && error.retriable && error.code !== 'UNKNOWN_TOPIC_OR_PARTITION';
 
@@ -111,17 +125,27 @@ const noResult = (job: string, why: string): ClientError =>
 /** Lends a client with its own connections. */
 export type WithPoller = <T>(poll: (poller: KafkaClient) => Promise<T>) => Promise<T>;
 
+type FindJob = (jobId: string) => Promise<MessagePlace | null>;
+
 export class ResultWaiter {
   readonly #kafka: KafkaClient;
   readonly #source: QueueSource;
   readonly #withPoller: WithPoller;
+  readonly #findJob: FindJob;
   readonly #onOutage: (error: unknown) => void;
   #reportedAt = Number.NEGATIVE_INFINITY;
   readonly #partitions = new Map<number, PartitionWaits>();
   /** Whether the queue is known to keep results. */
   #areKept = false;
 
-  constructor(kafka: KafkaClient, source: QueueSource, withPoller: WithPoller, onOutage: (error: unknown) => void) {
+  constructor(
+    kafka: KafkaClient,
+    source: QueueSource,
+    withPoller: WithPoller,
+    findJob: FindJob,
+    onOutage: (error: unknown) => void,
+  ) {
+    this.#findJob = findJob;
     this.#onOutage = onOutage;
     this.#kafka = kafka;
     this.#source = source;
@@ -141,7 +165,7 @@ export class ResultWaiter {
     return new Promise((resolve, reject) => {
       const ending = (end: (value: unknown) => void) => (value: unknown) => {
         timer?.cancel();
-        signal?.removeEventListener('abort', abort);
+        stopListening?.();
         caller.hasEnded = true;
         caller.leave?.();
         end(value);
@@ -151,7 +175,7 @@ export class ResultWaiter {
       const expire = (): void =>
         caller.reject(new ClientError('timeout', `job ${name} has no result after ${timeoutMs} ms`));
       const timer = timeoutMs === undefined ? null : clock.setTimer(millis(timeoutMs), expire);
-      signal?.addEventListener('abort', abort);
+      const stopListening = signal && onAbort(signal, abort);
       if (typeof job === 'string') this.#find(job, caller).catch((error: unknown) => caller.reject(error));
       else this.#join(job, caller);
     });
@@ -159,7 +183,7 @@ export class ResultWaiter {
 
   async #find(jobId: string, caller: Caller): Promise<void> {
     for (;;) {
-      const [found] = await Promise.allSettled([findJob(this.#kafka, this.#source.topic, jobId)]);
+      const [found] = await Promise.allSettled([this.#findJob(jobId)]);
       if (caller.hasEnded === true) return;
       if (found.status === 'fulfilled')
         return found.value === null
@@ -236,6 +260,9 @@ export class ResultWaiter {
       if (job !== undefined)
         this.#settle(job, jobOf(this.#source.topic, topicId, partition, found), found.state === 'unknown');
     }
+    // The node does not wait for a job whose result was purged.
+    if (messages.length > 0 && messages.every(({ state }) => state === 'unknown'))
+      await this.#kafka.sleep(SHORT_WAIT_MS);
     this.#areKept = resultsMs > 0;
     if (!this.#areKept) await this.#keepResults(resultsMs);
   }

@@ -1,6 +1,6 @@
 /** The objects that `client.queue`, `client.fanout` and `subscribe` return. */
 import { QUEUE_LIMITS } from '../../../kafka-wire/index.ts';
-import { invalidHeaders, needsVerdict, optionHeaders } from '../../../message/index.ts';
+import { finishedCounts, invalidHeaders, needsVerdict, optionHeaders } from '../../../message/index.ts';
 import { ClientError } from '../../client-error.ts';
 import { Deadlines } from '../../deadlines.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
@@ -8,25 +8,15 @@ import type { OutgoingRecord, Producer } from '../../producer.ts';
 import { setPaused } from '../../queue/declare.ts';
 import { backoffText } from '../../queue/flow-configs.ts';
 import { policyConfigs, SUBSCRIBE_OPTIONS } from '../../queue/policy-configs.ts';
-import { HistoryAdmin } from '../../queue/history-admin.ts';
 import { QueueAdmin } from '../../queue/queue-admin.ts';
-import type { SubscriptionCounts } from '../../queue/queue-admin.ts';
+import type { QueueDescription, SubscriptionCounts } from '../../queue/queue-admin.ts';
 import { sourceName } from '../../queue/queue-requests.ts';
 import type { QueueSource } from '../../queue/queue-requests.ts';
 import { receiveWithin } from '../../queue/queue-route.ts';
 import { Settler } from '../../queue/settler.ts';
+import { TurnBatches } from '../../queue/turn-batches.ts';
 import { handlerModule } from '../../threads/thread-pool.ts';
-import {
-  checkFunction,
-  checkOptions,
-  durationWithin,
-  flag,
-  integer,
-  invalid,
-  milliseconds,
-  oneOf,
-  text,
-} from '../arguments.ts';
+import { checkOptions, durationWithin, flag, integer, invalid, milliseconds, oneOf, text } from '../arguments.ts';
 import { guarded } from '../background-task.ts';
 import type { BackgroundTask, TaskHost } from '../background-task.ts';
 import { onlyIdHeaders } from './dedupe-sender.ts';
@@ -34,15 +24,19 @@ import type { DedupeSender } from './dedupe-sender.ts';
 import type { Holder, Settle } from './held-message.ts';
 import type { FinishedMessage, HistoryOptions, Replayed, ReplayOptions } from './history-types.ts';
 import { readHistory, replayHistory } from './history.ts';
-import { checkedJobId, findJob } from './job-ids.ts';
-import { getJob, ResultWaiter } from './job-results.ts';
+import { checkedJobId } from './job-ids.ts';
+import { listJobs } from './job-list.ts';
+import { ResultWaiter } from './job-results.ts';
 import type { MessagePlace } from '../message.ts';
 import { encodeHeaders, encodeKey, parseMessageId, sendRecord } from '../message.ts';
 import { peek } from './peek.ts';
+import { kick, purge } from './purge.ts';
 import type {
   BulkMessage,
   CancelOptions,
   Fanout,
+  FinishedCounts,
+  KickOptions,
   PeekedMessage,
   PeekOptions,
   PurgeOptions,
@@ -60,11 +54,12 @@ import type {
   WorkOptions,
 } from './queue-types.ts';
 import { redrive } from './redrive.ts';
-import type { Job, JobRef, ResultOptions } from './result-types.ts';
+import type { Job, JobPage, JobRef, ListOptions, ResultOptions } from './result-types.ts';
 import type { Schedule, When } from './schedule-types.ts';
 import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
 import type { ScheduleTarget } from './schedules.ts';
 import { sendBulk } from './send-bulk.ts';
+import { SingleJobs } from './single-jobs.ts';
 import type { ErrorListener, Handler, Sent } from '../topics/topic-types.ts';
 import type { FindTracer } from './tracing.ts';
 import type { UnreadMessages } from './unread-messages.ts';
@@ -171,6 +166,8 @@ class SourceHandle implements Receiver {
   readonly #source: QueueSource;
   readonly #holder: Holder;
   #waiter: ResultWaiter | null = null;
+  #singleJobs: SingleJobs | null = null;
+  #descriptions: TurnBatches<null, QueueDescription> | null = null;
 
   constructor(context: QueueContext, source: QueueSource) {
     this.name = source.topic;
@@ -194,6 +191,14 @@ class SourceHandle implements Receiver {
       return { source, receipt, session: null, report };
     };
     this.#holder = { host: context, settle, ackOf };
+  }
+
+  get #admin(): KafkaClient {
+    return this.context.kafka.admin;
+  }
+
+  get #jobs(): SingleJobs {
+    return (this.#singleJobs ??= new SingleJobs(this.#admin, this.#source));
   }
 
   work(handler: Handler<QueueMessage> | URL, options: WorkOptions = {}): JobWorker<QueueMessage> {
@@ -227,7 +232,7 @@ class SourceHandle implements Receiver {
   }
 
   async get(job: JobRef): Promise<Job | null> {
-    return this.#onJob('job', job, (place) => getJob(this.context.kafka, this.#source, place));
+    return this.#onJob('job', job, this.#jobs.get);
   }
 
   async result(job: JobRef, options: ResultOptions = {}): Promise<unknown> {
@@ -235,17 +240,18 @@ class SourceHandle implements Receiver {
       this.context.kafka,
       this.#source,
       (poll) => this.#withPoller(poll),
+      (jobId) => this.#jobs.find.add(jobId),
       guarded(this.context.onError, this.context),
     );
     return this.#waiter.wait(this.#parse('job', job), options);
   }
 
-  /** Null for an unknown job id. Finding the job and `call` share one timeout. */
-  #onJob<T>(field: string, job: JobRef, call: (place: MessagePlace) => Promise<T>): Promise<T | null> {
+  /** Null for an unknown job id. Finding the job and the call share one timeout. */
+  #onJob<T>(field: string, job: JobRef, calls: TurnBatches<MessagePlace, T>): Promise<T | null> {
     const { kafka } = this.context;
     const parsed = this.#parse(field, job);
-    if (typeof parsed !== 'string') return call(parsed);
-    return kafka.within(findJob(kafka, this.name, parsed).then((place) => place && call(place)));
+    if (typeof parsed !== 'string') return calls.add(parsed);
+    return kafka.within(this.#jobs.find.add(parsed).then((place) => place && calls.add(place)));
   }
 
   /** A position, or a caller's own job id. */
@@ -275,34 +281,43 @@ class SourceHandle implements Receiver {
     // `ids.map(queue.cancel, queue)` passes an index.
     if (typeof options !== 'number') checkOptions('cancel', options, ['running']);
     const running = flag('running', options.running ?? false);
-    const admin = new QueueAdmin(this.context.kafka);
-    return (await this.#onJob('message', message, (place) => admin.cancel(this.#source, place, running))) ?? false;
+    return (await this.#onJob('message', message, running ? this.#jobs.cancelRunning : this.#jobs.cancel)) ?? false;
+  }
+
+  async promote(job: JobRef): Promise<boolean> {
+    return (await this.#onJob('job', job, this.#jobs.promote)) ?? false;
+  }
+
+  async retry(job: JobRef): Promise<boolean> {
+    return (await this.#onJob('job', job, this.#jobs.retry)) ?? false;
   }
 
   peek(options: PeekOptions = {}): Promise<PeekedMessage[]> {
-    return peek(this.context.kafka, this.#source, options);
+    return peek(this.#admin, this.#source, options);
   }
 
-  async purge(options: PurgeOptions = {}): Promise<number> {
-    checkOptions('purge', options, ['eraseHistory', 'onProgress']);
-    if (options.onProgress !== undefined) checkFunction('onProgress', options.onProgress);
-    const { kafka } = this.context;
-    const onProgress = (purged: number, total: number): void => options.onProgress?.({ purged, total });
-    return flag('eraseHistory', options.eraseHistory ?? false)
-      ? new HistoryAdmin(kafka, this.#source).purgeAndErase(onProgress)
-      : new QueueAdmin(kafka).purge(this.#source, onProgress);
+  list(options: ListOptions = {}): Promise<JobPage> {
+    return listJobs(this.#admin, this.#source, options);
+  }
+
+  purge(options: PurgeOptions = {}): Promise<number> {
+    return purge(this.#admin, this.#source, options);
+  }
+
+  kick(options: KickOptions = {}): Promise<number> {
+    return kick(this.#admin, this.#source, options);
   }
 
   history(options?: HistoryOptions): Promise<FinishedMessage[]> {
-    return readHistory(this.context.kafka, this.#source, options);
+    return readHistory(this.#admin, this.#source, options);
   }
 
   replay(options: ReplayOptions): Promise<Replayed> {
-    return replayHistory(this.context.kafka, this.#source, options);
+    return replayHistory(this.#admin, this.#source, options);
   }
 
   redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
-    return redrive(this.context.kafka, this.#source, () => this.#describe(), options);
+    return redrive(this.#admin, this.#source, () => this.#describe(), options);
   }
 
   pause(): Promise<void> {
@@ -313,13 +328,22 @@ class SourceHandle implements Receiver {
     return setPaused(this.context.kafka, this.#source, false);
   }
 
-  async counts(): Promise<QueueCounts> {
-    const { ready, delayed, acquired, buried } = await this.#describe();
-    return { ready, delayed, acquired, buried };
+  counts(options?: { readonly finished?: false | undefined }): Promise<QueueCounts>;
+  counts(options: { readonly finished: true }): Promise<QueueCounts & FinishedCounts>;
+  async counts(options: { readonly finished?: boolean | undefined } = {}): Promise<QueueCounts> {
+    checkOptions('counts', options, ['finished']);
+    const withFinished = flag('finished', options.finished ?? false);
+    const described = await this.#describe();
+    const { ready, delayed, acquired, buried } = described;
+    return { ready, delayed, acquired, buried, ...(withFinished && finishedCounts(described)) };
   }
 
   async #describe(): Promise<SubscriptionCounts> {
-    const { subscriptions } = await new QueueAdmin(this.context.kafka).describe(this.name);
+    this.#descriptions ??= new TurnBatches(this.#admin, {
+      itemsMax: Infinity,
+      send: (calls) => new QueueAdmin(this.#admin).describe(this.name).then((found) => calls.map(() => found)),
+    });
+    const { subscriptions } = await this.#descriptions.add(null);
     const found = subscriptions.find(({ group }) => group === (this.#source.group ?? null));
     if (found === undefined)
       throw new ClientError('refused', `no subscription to ${sourceName(this.#source)}`, {

@@ -151,6 +151,20 @@ export interface QueueCounts {
   readonly buried: number;
 }
 
+/** Totals since the queue or subscription was created. A purge or a retry does not lower them. */
+export interface FinishedCounts {
+  readonly completed: number;
+  /** Dead-lettered, or dropped instead. */
+  readonly failed: number;
+}
+
+export interface KickOptions {
+  /** Default: `'buried'`. */
+  readonly state?: 'buried' | 'delayed' | undefined;
+  /** Default: all. */
+  readonly max?: number | undefined;
+}
+
 export interface CancelOptions {
   /** Also discards a message that a consumer holds. A worker then aborts its `signal`. */
   readonly running?: boolean | undefined;
@@ -174,6 +188,8 @@ export interface PeekedMessage
 export interface RedriveOptions {
   /** Default: all. */
   readonly max?: number | undefined;
+  /** Only these, at most 1,000, by their ids in the dead-letter queue. */
+  readonly ids?: readonly string[] | undefined;
   /** Only dead letters whose headers match this SQL-92 condition. */
   readonly where?: string | undefined;
   /** Called after each step, with the totals so far. If it throws, the redrive stops. */
@@ -181,6 +197,10 @@ export interface RedriveOptions {
 }
 
 export interface PurgeOptions {
+  /** Default: ready, delayed and buried. `'failed'` discards this queue's dead letters. */
+  readonly state?: 'ready' | 'delayed' | 'buried' | 'completed' | 'failed' | 'removed' | undefined;
+  /** Only unfinished jobs that were sent, or finished ones that were finished, longer ago than this. */
+  readonly olderThan?: Duration | undefined;
   /** Also makes all finished messages unreadable. */
   readonly eraseHistory?: boolean | undefined;
   /** Called after each step. `total` were waiting at the start. If it throws, the purge stops. */
@@ -214,13 +234,21 @@ export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls
   receive(options?: ReceiveOptions): Promise<QueueMessage<Data, Result>[]>;
   /** Discards a waiting message, such as a delayed one. False if it is finished or, without `running`, a worker holds it. */
   cancel(message: JobRef, options?: CancelOptions): Promise<boolean>;
+  /** Makes a delayed job ready. False if it is not delayed. */
+  promote(job: JobRef): Promise<boolean>;
+  /** Kicks a buried job, or redrives a failed job's dead letter, which gives it a new id. False if it is neither. */
+  retry(job: JobRef): Promise<boolean>;
+  /** Makes buried or delayed messages ready, and resolves to their number. */
+  kick(options?: KickOptions): Promise<number>;
   /** Unfinished messages, without locking them. */
   peek(options?: PeekOptions): Promise<PeekedMessage[]>;
   /** Discards the ready, delayed and buried messages, and resolves to their number. Later messages stay. */
   purge(options?: PurgeOptions): Promise<number>;
   /** Brings this queue's dead letters back. On a dead-letter queue, it returns the ones in it to their origins. */
   redrive(options?: RedriveOptions): Promise<RedriveResult>;
-  counts(): Promise<QueueCounts>;
+  /** The unfinished messages. */
+  counts(options?: { readonly finished?: false | undefined }): Promise<QueueCounts>;
+  counts(options: { readonly finished: true }): Promise<QueueCounts & FinishedCounts>;
 }
 
 export interface Sender<Data = unknown> {

@@ -6,7 +6,9 @@ import { MessageAdmin } from '../../queue/message-admin.ts';
 import type { SubscriptionCounts } from '../../queue/queue-admin.ts';
 import { sourceName } from '../../queue/queue-requests.ts';
 import type { QueueSource } from '../../queue/queue-requests.ts';
-import { checkFunction, checkOptions, integer, text } from '../arguments.ts';
+import { checkFunction, checkOptions, integer, invalid, text } from '../arguments.ts';
+import { parseMessageId } from '../message.ts';
+import type { MessagePlace } from '../message.ts';
 import { peek } from './peek.ts';
 import type { RedriveOptions, RedriveResult } from './queue-types.ts';
 
@@ -44,24 +46,40 @@ function deadLetterQueuesOf(
   });
 }
 
+function placesOf(ids: unknown): readonly MessagePlace[] {
+  if (!Array.isArray(ids) || ids.length > STEP_MAX) throw invalid('ids', `an array of at most ${STEP_MAX} ids`, ids);
+  return ids.map((id: unknown) => {
+    const place = typeof id === 'string' ? parseMessageId(id) : null;
+    if (place === null) throw invalid('each of ids', 'the id of a dead letter', id);
+    return place;
+  });
+}
+
 export async function redrive(
   kafka: KafkaClient,
   source: QueueSource,
   describe: () => Promise<SubscriptionCounts>,
   options: RedriveOptions,
 ): Promise<RedriveResult> {
-  checkOptions('redrive', options, ['max', 'where', 'onProgress']);
+  checkOptions('redrive', options, ['max', 'ids', 'where', 'onProgress']);
   if (options.onProgress !== undefined) checkFunction('onProgress', options.onProgress);
   const max = options.max === undefined ? Infinity : integer('max', options.max, 1, Number.MAX_SAFE_INTEGER);
   const conditions = options.where === undefined ? [] : [`(${text('where', options.where)})`];
+  const places = options.ids === undefined ? undefined : placesOf(options.ids);
   const holders = await holdersFor(kafka, source, describe);
   const queues = holders ?? [source.topic];
+  const stray = places?.find(({ topic }) => !queues.includes(topic));
+  if (stray !== undefined)
+    throw new TypeError(
+      `ids must name messages of ${queues.join(' or ') || 'a dead-letter queue'}, not of ${stray.topic}; retry() takes a job's own id`,
+    );
   const filter = [...(holders === null ? [] : [originFilter(source)]), ...conditions].join(' AND ') || undefined;
   const total = { redriven: 0, skipped: 0 };
   const admin = new MessageAdmin(kafka);
   for (const queue of queues) {
-    for (let cursor: string | null = null; total.redriven < max;) {
-      const step = { max: Math.min(STEP_MAX, max - total.redriven), filter, cursor };
+    const only = places?.filter(({ topic }) => topic === queue);
+    for (let cursor: string | null = null; total.redriven < max && only?.length !== 0;) {
+      const step = { max: Math.min(STEP_MAX, max - total.redriven), only, filter, cursor };
       const progress = await admin.redrive(queue, step);
       total.redriven += progress.redriven;
       total.skipped += progress.skipped;

@@ -34,7 +34,7 @@ export interface Job<Data = unknown, Result = unknown> {
   readonly cause: string;
   /** Deliveries so far. */
   readonly attempts: number;
-  /** Null once it is finished. */
+  /** Null once it is finished, unless the history has it. `list` gives a failed job's dead letter. */
   readonly message: (Omit<Message, 'json'> & { json<T = Data>(): T }) | null;
   /** Milliseconds since 1970, while it is delayed. */
   readonly dueAt: number | null;
@@ -47,6 +47,22 @@ export interface Job<Data = unknown, Result = unknown> {
   readonly result: Result | undefined;
   /** Why `result` is missing, if the handler's value was too large or had no JSON form. */
   readonly resultDropped: string | null;
+}
+
+export interface ListOptions {
+  /** Default: the unfinished states. */
+  readonly state?: Exclude<JobState, 'uncommitted'> | readonly Exclude<JobState, 'uncommitted'>[] | undefined;
+  readonly tag?: string | undefined;
+  /** Default: 100. At most 1,000. */
+  readonly max?: number | undefined;
+  /** From the previous page with the same `state` and `tag`. */
+  readonly cursor?: string | null | undefined;
+}
+
+export interface JobPage<Data = unknown, Result = unknown> {
+  readonly jobs: Job<Data, Result>[];
+  /** Null at the end. A page before that may be short or empty. */
+  readonly cursor: string | null;
 }
 
 /** What `send` resolved to, its `id`, or the `jobId` that it was given. An `id` that is null is refused with a `TypeError`. */
@@ -64,6 +80,8 @@ export interface Results<Data = unknown, Result = unknown> {
    * buried or removed. Sets `keepResults` to one hour if the queue has no such option yet.
    */
   result(job: JobRef, options?: ResultOptions): Promise<Result>;
-  /** Null if there is no such job. A finished one is known for as long as `keepResults` says. */
+  /** Null if there is no such job. A finished one is known for as long as `keepResults` or `history` says. */
   get(job: JobRef): Promise<Job<Data, Result> | null>;
+  /** One page of jobs, state by state. Finished ones are listed for as long as they are kept. */
+  list(options?: ListOptions): Promise<JobPage<Data, Result>>;
 }

@@ -4,7 +4,16 @@ import type { FinishedState, ListedState } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { hasFields, isCount } from '../../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../../replication/rpc/index.ts';
-import type { EndedPage, MessageState, OffsetPage, Outcome, PagePosition, QueueEngine, QueueLeader, Subscription } from '../../engine/index.ts';
+import type {
+  EndedPage,
+  MessageState,
+  OffsetPage,
+  Outcome,
+  PagePosition,
+  QueueEngine,
+  QueueLeader,
+  Subscription,
+} from '../../engine/index.ts';
 import { blameDamage, LEADERSHIP_LOST, ok, queueError, readJobs, withSubscription } from '../../service/index.ts';
 import type { Job, LeaderCall, QueueError } from '../../service/index.ts';
 import { Browser } from '../browse.ts';
@@ -62,7 +71,12 @@ function usesHistory({ policy }: Subscription, from: PagePosition): boolean {
   return from.length === 0 ? (policy.historyMs ?? 0) > 0 : from.length === 2;
 }
 
-async function endedPage({ leader, subscription }: Led, state: FinishedState, from: PagePosition, count: number): Promise<EndedPage | null> {
+async function endedPage(
+  { leader, subscription }: Led,
+  state: FinishedState,
+  from: PagePosition,
+  count: number,
+): Promise<EndedPage | null> {
   if (!usesHistory(subscription, from)) return subscription.outcomes(state, from[0] ?? Infinity, count);
   const [time = Number.MAX_SAFE_INTEGER, offset = 0] = from;
   return leader.history.runs(subscription.group, state, { time, offset }, count);
@@ -96,12 +110,20 @@ async function jobPage(led: Led, request: PageRequest): Promise<JobPage | null> 
   for (const job of read.jobs) {
     if (jobs.length === max) break;
     used += 1;
-    if (job.state === state && (tag === null || tag === headerText(job.message?.headers ?? [], HEADERS.tag))) jobs.push(job);
+    if (job.state === state && (tag === null || tag === headerText(job.message?.headers ?? [], HEADERS.tag)))
+      jobs.push(job);
   }
-  return { jobs, reads: offsets.length, next: used === offsets.length ? page.next : (page.entries[used - 1]?.[1] ?? request.from) };
+  return {
+    jobs,
+    reads: offsets.length,
+    next: used === offsets.length ? page.next : (page.entries[used - 1]?.[1] ?? request.from),
+  };
 }
 
-async function change({ leader, subscription }: Led, { action, offsets, states }: ChangeRequest): Promise<readonly Outcome[] | null> {
+async function change(
+  { leader, subscription }: Led,
+  { action, offsets, states }: ChangeRequest,
+): Promise<readonly Outcome[] | null> {
   if (action === 'cancel') return subscription.delete(offsets, states);
   const before = offsets.map((offset): Outcome => {
     const state = subscription.info(offset)?.state;
@@ -110,7 +132,10 @@ async function change({ leader, subscription }: Led, { action, offsets, states }
   const chosen = offsets.filter((_offset, at) => before[at] === 'ok');
   const changing = action === 'kick' ? subscription.kickOffsets(chosen) : subscription.forward(chosen, 'redrive');
   // A deposed leader does not know its successor's messages.
-  const [outcomes, isLeader] = await Promise.all([changing, chosen.length === offsets.length || leader.confirmLeadership()]);
+  const [outcomes, isLeader] = await Promise.all([
+    changing,
+    chosen.length === offsets.length || leader.confirmLeadership(),
+  ]);
   if (outcomes === null || !isLeader) return null;
   let at = 0;
   return before.map((outcome) => (outcome === 'ok' ? (outcomes[at++] ?? 'stale') : outcome));

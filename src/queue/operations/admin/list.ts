@@ -59,7 +59,14 @@ function failedJob({ name, id }: Topic, message: PeekedMessage): readonly Listed
   const { partition, offset, timestamp, key, value, headers } = message;
   return [
     {
-      ...{ partition: origin.partition, offset: origin.offset, state: 'failed', cause: reason as Cause, attempts, errors },
+      ...{
+        partition: origin.partition,
+        offset: origin.offset,
+        state: 'failed',
+        cause: reason as Cause,
+        attempts,
+        errors,
+      },
       ...{ finishedAt: message.appendedAt, dueAt: null, progress: null, result: null },
       message: { partition, offset, timestamp, key, value, headers },
       keeper: { name, id },
@@ -67,7 +74,13 @@ function failedJob({ name, id }: Topic, message: PeekedMessage): readonly Listed
   ];
 }
 
-async function step(call: Call, calls: AdminCalls, keepers: readonly Topic[], place: Place, wanted: Wanted): Promise<Result<Step>> {
+async function step(
+  call: Call,
+  calls: AdminCalls,
+  keepers: readonly Topic[],
+  place: Place,
+  wanted: Wanted,
+): Promise<Result<Step>> {
   const [{ topic, group }, { topicId, partition }, { max, tag }] = [call, place, wanted];
   const known = keeperAt(keepers, place);
   if (known.kind === 'error') return known;
@@ -96,7 +109,8 @@ async function listJobs(call: Call, options: ListOptions, calls: AdminCalls): Pr
   const { states: asked = UNFINISHED_STATES, tag, max, cursor } = options;
   const states = LISTED_STATES.filter((state) => asked.some((each) => each === state));
   const isValid = hasFields({ state: (state) => states.some((each) => each === state), place: isPlace });
-  const start = cursor === undefined ? ok(null) : decodeCursor<{ state: ListedState; place: Place }>(call, cursor, isValid);
+  const start =
+    cursor === undefined ? ok(null) : decodeCursor<{ state: ListedState; place: Place }>(call, cursor, isValid);
   if (start.kind === 'error') return start;
   const jobs: ListedJob[] = [];
   const left = { ...LIMITS };

@@ -44,16 +44,27 @@ export function decodeCursor<Fields>({ topic }: Call, cursor: string, isValid: R
 }
 
 /** Those that exist. The caller needs `action` on each. */
-export function deadLetterQueues({ context, topic, group, access }: Call, action: 'read' | 'delete'): Result<readonly Topic[]> {
+export function deadLetterQueues(
+  { context, topic, group, access }: Call,
+  action: 'read' | 'delete',
+): Result<readonly Topic[]> {
   const image = context.image();
-  const names = [...(context.exchangeTargets(topic.name) ?? []), subscriptionPolicy(image, topic, group).deadLetterTopic];
-  const found = [...new Set(names)].flatMap((name) => (name === topic.name ? [] : (image.topicsByName.get(name) ?? [])));
+  const names = [
+    ...(context.exchangeTargets(topic.name) ?? []),
+    subscriptionPolicy(image, topic, group).deadLetterTopic,
+  ];
+  const found = [...new Set(names)].flatMap((name) =>
+    name === topic.name ? [] : (image.topicsByName.get(name) ?? []),
+  );
   if (found.some(({ name }) => access?.denies(action, 'topic', name) === true))
     return queueError('denied', `not authorized to ${action} the dead-letter queue of ${topic.name}`);
   const plain = found.find((each) => queueMode(each) !== 'queue');
   return plain === undefined
     ? ok(found)
-    : queueError('conflict', `the dead letters of ${topic.name} go to ${plain.name}, which is not a queue: consume that topic`);
+    : queueError(
+        'conflict',
+        `the dead letters of ${topic.name} go to ${plain.name}, which is not a queue: consume that topic`,
+      );
 }
 
 /** The topics that keep the jobs of a state. Failed jobs are dead letters, unless the queue drops those. */
@@ -80,7 +91,9 @@ export function placeAfter(keepers: readonly Topic[], place: Place, position: Pa
   if (position !== null) return { ...place, position };
   const at = keepers.findIndex(({ id }) => id === place.topicId);
   const partition = place.partition + 1;
-  return partition < (keepers[at]?.partitions.length ?? 0) ? { ...place, partition, position: [] } : startOf(keepers[at + 1]);
+  return partition < (keepers[at]?.partitions.length ?? 0)
+    ? { ...place, partition, position: [] }
+    : startOf(keepers[at + 1]);
 }
 
 export interface LetterPage {
@@ -102,7 +115,11 @@ export async function letterPage(
   const queue = keeper.value;
   const deadLetters = { topic: topic.name, ...(group !== QUEUE_GROUP && { group }) };
   const from = { partition: place.partition, offset: Math.floor(place.position[0] ?? 0) };
-  const page = await browser.page({ topic: queue, group: QUEUE_GROUP }, { ...options, deadLetters, from }, LETTER_SCANS_MAX);
+  const page = await browser.page(
+    { topic: queue, group: QUEUE_GROUP },
+    { ...options, deadLetters, from },
+    LETTER_SCANS_MAX,
+  );
   return mapResult(page, ({ messages, next }) => ({
     queue,
     letters: messages.filter(({ state }) => state !== 'forwarding'),

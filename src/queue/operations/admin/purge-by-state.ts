@@ -19,7 +19,16 @@ import { NOT_HELD } from '../cancel.ts';
 import type { Call, Operation } from '../operation.ts';
 import { onPartitions } from '../partitions.ts';
 import { AdminCalls, belowLevel } from './leader-calls.ts';
-import { BAD_CURSOR, decodeCursor, encodeCursor, isPlace, keepersOf, letterPage, placeAfter, startOf } from './places.ts';
+import {
+  BAD_CURSOR,
+  decodeCursor,
+  encodeCursor,
+  isPlace,
+  keepersOf,
+  letterPage,
+  placeAfter,
+  startOf,
+} from './places.ts';
 import type { Place } from './places.ts';
 
 export interface PurgeOptions {
@@ -42,7 +51,11 @@ type Passed = Result<{ readonly count: number; readonly next: Place | null }>;
 
 const timeBefore = ({ context }: Call, ageMs = 0): number => Math.max(0, Math.floor(context.clock.wallNow()) - ageMs);
 
-async function purgeUnfinished(call: Call, state: PurgeFilter['state'], options: PurgeOptions): Promise<Result<BulkProgress>> {
+async function purgeUnfinished(
+  call: Call,
+  state: PurgeFilter['state'],
+  options: PurgeOptions,
+): Promise<Result<BulkProgress>> {
   const { olderThanMs, cursor } = options;
   const [, time, ofState, inner] = /^(\d{1,16})\/(\w*)\/(.+)$/.exec(cursor ?? '') ?? [];
   if (cursor !== undefined && ofState !== (state ?? '')) return BAD_CURSOR;
@@ -51,7 +64,13 @@ async function purgeUnfinished(call: Call, state: PurgeFilter['state'], options:
   return mapResult(step, (done) => ({ ...done, cursor: done.cursor && `${before}/${state ?? ''}/${done.cursor}` }));
 }
 
-async function discardLetters(call: Call, calls: AdminCalls, keepers: readonly Topic[], place: Place, before: number): Promise<Passed> {
+async function discardLetters(
+  call: Call,
+  calls: AdminCalls,
+  keepers: readonly Topic[],
+  place: Place,
+  before: number,
+): Promise<Passed> {
   const page = await letterPage(call, calls, keepers, place, { max: SCAN_MESSAGES, appendedBefore: before });
   if (page.kind === 'error') return page;
   const { queue, letters, next } = page.value;
@@ -67,20 +86,42 @@ async function discardLetters(call: Call, calls: AdminCalls, keepers: readonly T
   return ok({ count, next });
 }
 
-async function pass(call: Call, calls: AdminCalls, keepers: readonly Topic[], place: Place, { state, before }: Progress): Promise<Passed> {
+async function pass(
+  call: Call,
+  calls: AdminCalls,
+  keepers: readonly Topic[],
+  place: Place,
+  { state, before }: Progress,
+): Promise<Passed> {
   const { topicId, partition, position: from } = place;
   if (topicId !== call.topic.id) return discardLetters(call, calls, keepers, place, before);
   const counted = await calls.countFinished({ topicId, partition }, { group: call.group, state, before, from });
   return mapResult(counted, ({ count, next }) => ({ count, next: placeAfter(keepers, place, next) }));
 }
 
-async function purgeFinished(call: Call, calls: AdminCalls, state: FinishedState, options: PurgeOptions): Promise<Result<BulkProgress>> {
-  const shown = (progress: Progress): BulkProgress => ({ count: progress.count, total: progress.count, cursor: encodeCursor(call, progress) });
+async function purgeFinished(
+  call: Call,
+  calls: AdminCalls,
+  state: FinishedState,
+  options: PurgeOptions,
+): Promise<Result<BulkProgress>> {
+  const shown = (progress: Progress): BulkProgress => ({
+    count: progress.count,
+    total: progress.count,
+    cursor: encodeCursor(call, progress),
+  });
   const keepers = keepersOf(call, state, 'delete');
   if (keepers.kind === 'error') return keepers;
   if (options.cursor === undefined)
-    return ok(shown({ state, before: timeBefore(call, options.olderThanMs), count: 0, place: startOf(keepers.value[0]) }));
-  const isValid = hasFields({ state: (each) => each === state, before: isCount, count: isCount, place: (place) => place === null || isPlace(place) });
+    return ok(
+      shown({ state, before: timeBefore(call, options.olderThanMs), count: 0, place: startOf(keepers.value[0]) }),
+    );
+  const isValid = hasFields({
+    state: (each) => each === state,
+    before: isCount,
+    count: isCount,
+    place: (place) => place === null || isPlace(place),
+  });
   const decoded = decodeCursor<Progress>(call, options.cursor, isValid);
   if (decoded.kind === 'error') return decoded;
   // A bound in the future would hide jobs as they finish.
@@ -103,11 +144,14 @@ export const purgeByState: Operation<PurgeOptions, BulkProgress, AdminCalls> = {
   },
   permission: { topic: 'delete', topicWithGroup: 'read', group: 'delete', withoutVhostGrants: true },
   check: (call, { olderThanMs = 0 }) =>
-    belowLevel(call, 'a purge by state or age') ?? notWithin('olderThan (in milliseconds)', olderThanMs, 0, DURATION_MAX_MS),
+    belowLevel(call, 'a purge by state or age') ??
+    notWithin('olderThan (in milliseconds)', olderThanMs, 0, DURATION_MAX_MS),
   service: AdminCalls,
   run(call, options, calls) {
     const { state = null } = options;
-    return state !== null && isFinishedState(state) ? purgeFinished(call, calls, state, options) : purgeUnfinished(call, state, options);
+    return state !== null && isFinishedState(state)
+      ? purgeFinished(call, calls, state, options)
+      : purgeUnfinished(call, state, options);
   },
   audit: {
     change: ({ state = 'unfinished', olderThanMs, cursor }, done) =>

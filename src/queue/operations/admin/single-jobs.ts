@@ -47,7 +47,9 @@ const areOffsets = (offsets: unknown): boolean => Array.isArray(offsets) && offs
 const NAMED = { partition: isCount, offsets: areOffsets };
 const PERMISSION = { ...READ, withoutVhostGrants: true } as const;
 const isLetter = (letter: unknown): boolean =>
-  Array.isArray(letter) && letter.length === 5 && letter.every((cell, at) => (at === 1 ? typeof cell === 'string' : isCount(cell)));
+  Array.isArray(letter) &&
+  letter.length === 5 &&
+  letter.every((cell, at) => (at === 1 ? typeof cell === 'string' : isCount(cell)));
 const isSearch = hasFields({
   offsets: areOffsets,
   letters: (letters) => Array.isArray(letters) && letters.every(isLetter),
@@ -66,7 +68,12 @@ function auditText(verb: string, partition: number, offsets: readonly number[]):
 }
 
 const auditOf = (verb: string): Operation<Named, readonly boolean[]>['audit'] => ({
-  change: ({ partition, offsets }, done) => auditText(verb, partition, offsets.filter((_offset, at) => done?.[at] !== false)),
+  change: ({ partition, offsets }, done) =>
+    auditText(
+      verb,
+      partition,
+      offsets.filter((_offset, at) => done?.[at] !== false),
+    ),
   isRoutine: true,
 });
 
@@ -107,7 +114,12 @@ export const promoteJobs: Operation<Named, readonly boolean[], AdminCalls> = {
   audit: auditOf('promote'),
 };
 
-async function kickBuried(call: Call, calls: AdminCalls, queues: readonly Topic[], named: Named): Promise<Result<Retried>> {
+async function kickBuried(
+  call: Call,
+  calls: AdminCalls,
+  queues: readonly Topic[],
+  named: Named,
+): Promise<Result<Retried>> {
   return mapResult(await change(call, calls, named, 'kick', ['buried']), (outcomes) => {
     const having = (outcome: Outcome): number[] => named.offsets.filter((_offset, at) => outcomes[at] === outcome);
     const [offsets, place] = [having('finished'), startOf(queues[0])];
@@ -117,25 +129,49 @@ async function kickBuried(call: Call, calls: AdminCalls, queues: readonly Topic[
 }
 
 /** The letters have come through a cursor, so each is checked again: the caller may not write to another letter's origin. */
-async function redriveLetter(call: Call, calls: AdminCalls, queues: readonly Topic[], letter: Letter): Promise<Result<boolean>> {
+async function redriveLetter(
+  call: Call,
+  calls: AdminCalls,
+  queues: readonly Topic[],
+  letter: Letter,
+): Promise<Result<boolean>> {
   const [, topicId, partition, offset] = letter;
   const [queue, to] = [keeperAt(queues, { topicId }), { topicId, partition }];
-  const peeked = queue.kind === 'error' ? queue : await call.context.queues.calls.peek(to, { group: QUEUE_GROUP, offset });
+  const peeked =
+    queue.kind === 'error' ? queue : await call.context.queues.calls.peek(to, { group: QUEUE_GROUP, offset });
   if (peeked.kind === 'error') return peeked;
   const found = readDeadLetter(peeked.value[0]?.headers ?? []);
   if (found?.origin.topic !== call.topic.name || (found.group ?? QUEUE_GROUP) !== call.group) return ok(false);
-  const outcomes = await calls.change(to, { group: QUEUE_GROUP, action: 'redrive', offsets: [offset], states: NOT_HELD });
+  const outcomes = await calls.change(to, {
+    group: QUEUE_GROUP,
+    action: 'redrive',
+    offsets: [offset],
+    states: NOT_HELD,
+  });
   return mapResult(outcomes, ([outcome]) => outcome === 'ok');
 }
 
-async function redriveLetters(call: Call, calls: AdminCalls, queues: readonly Topic[], letters: readonly Letter[]): Promise<Result<Retried>> {
+async function redriveLetters(
+  call: Call,
+  calls: AdminCalls,
+  queues: readonly Topic[],
+  letters: readonly Letter[],
+): Promise<Result<Retried>> {
   const results = await Promise.all(letters.map((letter) => redriveLetter(call, calls, queues, letter)));
-  const retried = results.flatMap((result, at) => (result.kind === 'ok' && result.value ? (letters[at]?.[0] ?? []) : []));
+  const retried = results.flatMap((result, at) =>
+    result.kind === 'ok' && result.value ? (letters[at]?.[0] ?? []) : [],
+  );
   return results.find((result) => result.kind === 'error') ?? ok({ retried, cursor: null });
 }
 
 /** It searches to the end, and takes the newest: a queue that was created again uses the ids of its predecessor's dead letters. */
-async function searchOn(call: Call, calls: AdminCalls, queues: readonly Topic[], partition: number, search: Search): Promise<Result<Retried>> {
+async function searchOn(
+  call: Call,
+  calls: AdminCalls,
+  queues: readonly Topic[],
+  partition: number,
+  search: Search,
+): Promise<Result<Retried>> {
   const { offsets, place } = search;
   const page = await letterPage(call, calls, queues, place, { max: SCAN_MESSAGES, origins: { partition, offsets } });
   if (page.kind === 'error') return page;
@@ -143,7 +179,8 @@ async function searchOn(call: Call, calls: AdminCalls, queues: readonly Topic[],
   const newest = new Map(search.letters.map((letter) => [letter[0], letter]));
   for (const { headers, appendedAt, ...at } of page.value.letters) {
     const origin = readDeadLetter(headers)?.origin.offset ?? 0;
-    if (appendedAt >= (newest.get(origin)?.[4] ?? 0)) newest.set(origin, [origin, queue.id, at.partition, at.offset, appendedAt]);
+    if (appendedAt >= (newest.get(origin)?.[4] ?? 0))
+      newest.set(origin, [origin, queue.id, at.partition, at.offset, appendedAt]);
   }
   const letters = [...newest.values()].slice(0, RETRIES_MAX);
   if (next === null) return redriveLetters(call, calls, queues, letters);
@@ -167,17 +204,20 @@ export const retryJobs: Operation<Named & { readonly cursor?: string | undefined
 };
 
 /** `findJob` for each of several ids. */
-export const findJobs: Operation<{ readonly jobIds: readonly string[] }, readonly (MessageId | null)[], Deduplication> = {
-  fields: { jobIds: (ids) => Array.isArray(ids) && ids.every((id) => typeof id === 'string') },
-  permission: { topic: 'read', withoutVhostGrants: true },
-  check: (call, { jobIds }) =>
-    notWithin('the number of job ids', jobIds.length, 1, JOBS_MAX) ??
-    jobIds.map((jobId) => findJob.check?.(call, { jobId }) ?? null).find((error) => error !== null) ??
-    null,
-  service: Deduplication,
-  async run({ topic }, { jobIds }, service) {
-    const found = await Promise.all(jobIds.map((jobId) => service.findJob(topic.id, jobId)));
-    return found.find((each) => each.kind === 'error') ?? ok(found.map((each) => (each.kind === 'ok' ? each.value : null)));
-  },
-  audit: null,
-};
+export const findJobs: Operation<{ readonly jobIds: readonly string[] }, readonly (MessageId | null)[], Deduplication> =
+  {
+    fields: { jobIds: (ids) => Array.isArray(ids) && ids.every((id) => typeof id === 'string') },
+    permission: { topic: 'read', withoutVhostGrants: true },
+    check: (call, { jobIds }) =>
+      notWithin('the number of job ids', jobIds.length, 1, JOBS_MAX) ??
+      jobIds.map((jobId) => findJob.check?.(call, { jobId }) ?? null).find((error) => error !== null) ??
+      null,
+    service: Deduplication,
+    async run({ topic }, { jobIds }, service) {
+      const found = await Promise.all(jobIds.map((jobId) => service.findJob(topic.id, jobId)));
+      return (
+        found.find((each) => each.kind === 'error') ?? ok(found.map((each) => (each.kind === 'ok' ? each.value : null)))
+      );
+    },
+    audit: null,
+  };

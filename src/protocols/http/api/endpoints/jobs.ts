@@ -11,7 +11,17 @@ import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { accountOf, forOperation, operationsOf, sourceOf, valueOf, viewOf } from '../queue-calls.ts';
-import { Done, Failures, input, Job, JOB_REF, JobList, Page, PEEK_STATES, SubscriptionGroup } from '../schemas/index.ts';
+import {
+  Done,
+  Failures,
+  input,
+  Job,
+  JOB_REF,
+  JobList,
+  Page,
+  PEEK_STATES,
+  SubscriptionGroup,
+} from '../schemas/index.ts';
 import { milliseconds, shown } from './messages.ts';
 
 const WAIT_MS_MAX = 30_000;
@@ -85,7 +95,9 @@ const list = endpoint({
   needs: 'read on the topic; for failed jobs, also on its dead-letter queues',
   query: input({
     group: SubscriptionGroup,
-    state: Type.Optional(Type.String({ description: `Any of ${LISTED_STATES.join(', ')}, with commas. Default: the unfinished ones.` })),
+    state: Type.Optional(
+      Type.String({ description: `Any of ${LISTED_STATES.join(', ')}, with commas. Default: the unfinished ones.` }),
+    ),
     tag: Type.Optional(Type.String()),
     limit: Page.limit,
     cursor: Type.Optional(Type.String()),
@@ -95,12 +107,16 @@ const list = endpoint({
     const { state, tag, limit: max, cursor } = call.query;
     const states = state?.split(',').map((name) => {
       const known = LISTED_STATES.find((each) => each === name);
-      if (known === undefined) throw new ApiError(400, `state: "${name.slice(0, 100)}" is not one of ${LISTED_STATES.join(', ')}`);
+      if (known === undefined)
+        throw new ApiError(400, `state: "${name.slice(0, 100)}" is not one of ${LISTED_STATES.join(', ')}`);
       return known;
     });
     const operations = await operationsOf(call, ['consumer_byte_rate', 0]);
     const page = valueOf(await operations.run('list', sourceOf(call), { states, tag, max, cursor }));
-    return { jobs: page.jobs.map((each) => jobJson(call, each.partition, each, each.keeper.name)), cursor: page.cursor };
+    return {
+      jobs: page.jobs.map((each) => jobJson(call, each.partition, each, each.keeper.name)),
+      cursor: page.cursor,
+    };
   },
 });
 

@@ -1,4 +1,4 @@
-/** Endpoints for the messages of a queue: publish, receive, settle, peek, kick, cancel, redrive, find and trace. */
+/** Endpoints for the messages of a queue: publish, receive, settle, peek, kick, redrive, find and trace. */
 import { Buffer } from 'node:buffer';
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
@@ -26,7 +26,7 @@ import {
   viewOf,
 } from '../queue-calls.ts';
 import * as schemas from '../schemas/index.ts';
-import { Count, Done, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
+import { Count, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
 import { hasEnded } from '../sessions.ts';
 import { settleReport } from '../settle-report.ts';
 import { asConsumer, parseEach, produceAll, rawRecord } from './records.ts';
@@ -310,4 +310,4 @@ const trace = endpoint({
   handle: async (call) => ({ events: await operate(call, 'trace', call.query) }),
 });
 
-export const MESSAGE_ENDPOINTS = [publish, receive, settle, peek, kick, cancel, redrive, find, trace];
+export const MESSAGE_ENDPOINTS = [publish, receive, settle, peek, kick, redrive, find, trace];

@@ -297,7 +297,10 @@ const purge = endpoint({
   query: input({
     group: SubscriptionGroup,
     state: Type.Optional(oneOf(PURGED_STATES, { description: 'Default: ready, delayed and buried.' })),
-    olderThan: Type.Optional({ ...Duration, description: 'Only jobs that were sent, or else finished, longer ago than this.' }),
+    olderThan: Type.Optional({
+      ...Duration,
+      description: 'Only jobs that were sent, or else finished, longer ago than this.',
+    }),
     cursor: Type.Optional(
       Type.String({ description: 'Purges in steps: send `start`, and then each returned cursor until it is null.' }),
     ),
@@ -311,8 +314,12 @@ const purge = endpoint({
     const { cursor, state, olderThan } = call.query;
     if (state !== undefined || olderThan !== undefined) {
       const [operations, source] = [await operationsOf(call), sourceOf(call)];
-      const options = { state, olderThanMs: olderThan === undefined ? undefined : milliseconds('olderThan', olderThan) };
-      const send = async (from?: string) => valueOf(await operations.run('purgeByState', source, { ...options, cursor: from }));
+      const options = {
+        state,
+        olderThanMs: olderThan === undefined ? undefined : milliseconds('olderThan', olderThan),
+      };
+      const send = async (from?: string) =>
+        valueOf(await operations.run('purgeByState', source, { ...options, cursor: from }));
       let step = await send(cursor === 'start' ? undefined : cursor);
       if (cursor !== undefined) return { purged: step.count, total: step.total, cursor: step.cursor };
       while (step.cursor !== null) step = await send(step.cursor);

@@ -128,7 +128,10 @@ const Next = nullable(
 
 export const Job = Type.Object({
   ...JobStatus.properties,
-  message: nullable(StoredRecord, 'Null for a finished job that is neither in the history nor listed as a dead letter.'),
+  message: nullable(
+    StoredRecord,
+    'Null for a finished job that is neither in the history nor listed as a dead letter.',
+  ),
 });
 
 export const JobList = Type.Object({ jobs: Type.Array(Job), cursor: Next });
@@ -136,7 +139,9 @@ export const JobList = Type.Object({ jobs: Type.Array(Job), cursor: Next });
 /** Either jobId, or partition and offset. */
 export const JOB_REF = {
   ...Type.Partial(MessageId).properties,
-  jobId: Type.Optional(Type.String({ description: 'Instead of partition and offset: the last job that took this id.' })),
+  jobId: Type.Optional(
+    Type.String({ description: 'Instead of partition and offset: the last job that took this id.' }),
+  ),
 };
 
 export const Browsed = Type.Object({ ...Peeked.properties, next: Next });

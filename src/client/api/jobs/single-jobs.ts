@@ -1,0 +1,84 @@
+/** The calls on single jobs of a queue or subscription. Those of one turn share a request for each partition. */
+import { MESSAGE_BATCH_MAX } from '../../../kafka-wire/index.ts';
+import type { KafkaClient } from '../../kafka-client.ts';
+import { QueueAdmin } from '../../queue/queue-admin.ts';
+import { queueOperation } from '../../queue/queue-operation.ts';
+import type { QueueSource } from '../../queue/queue-requests.ts';
+import { TurnBatches } from '../../queue/turn-batches.ts';
+import type { BatchPlan } from '../../queue/turn-batches.ts';
+import type { MessagePlace } from '../message.ts';
+import { findJobs } from './job-ids.ts';
+import { getPlacedJobs } from './job-results.ts';
+import type { Job } from './result-types.ts';
+
+type Places = readonly [MessagePlace, ...MessagePlace[]];
+
+const RETRIES_MAX = 200;
+
+const named = (places: Places): { readonly partition: number; readonly offsets: readonly number[] } => ({
+  partition: places[0].partition,
+  offsets: places.map(({ offset }) => offset),
+});
+
+/** One job goes by the request that every release serves. */
+function cancel(
+  kafka: KafkaClient,
+  source: QueueSource,
+  places: Places,
+  running: boolean,
+): Promise<readonly boolean[]> {
+  return places.length === 1
+    ? Promise.all([new QueueAdmin(kafka).cancel(source, places[0], running)])
+    : queueOperation(kafka, 'cancelJobs', source, { ...named(places), running });
+}
+
+/** Each step has its own timeout and retries. */
+async function retry(kafka: KafkaClient, source: QueueSource, places: Places): Promise<readonly boolean[]> {
+  const retried = new Set<number>();
+  let cursor: string | undefined;
+  do {
+    const step: { readonly retried: readonly number[]; readonly cursor: string | null } = await queueOperation(
+      kafka,
+      'retryJobs',
+      source,
+      { ...named(places), cursor },
+    );
+    for (const offset of step.retried) retried.add(offset);
+    cursor = step.cursor ?? undefined;
+  } while (cursor !== undefined);
+  return places.map(({ offset }) => retried.delete(offset));
+}
+
+export class SingleJobs {
+  readonly find: TurnBatches<string, MessagePlace | null>;
+  readonly get: TurnBatches<MessagePlace, Job | null>;
+  readonly cancel: TurnBatches<MessagePlace, boolean>;
+  readonly cancelRunning: TurnBatches<MessagePlace, boolean>;
+  readonly promote: TurnBatches<MessagePlace, boolean>;
+  readonly retry: TurnBatches<MessagePlace, boolean>;
+
+  constructor(kafka: KafkaClient, source: QueueSource) {
+    const byPartition = <Output>(
+      plan: Partial<BatchPlan<MessagePlace, Output>> & Pick<BatchPlan<MessagePlace, Output>, 'send'>,
+    ): TurnBatches<MessagePlace, Output> =>
+      new TurnBatches(kafka, { keyOf: ({ partition }) => partition, itemsMax: MESSAGE_BATCH_MAX, ...plan });
+    const splitsAt = 'UNSUPPORTED_VERSION';
+    this.find = new TurnBatches(kafka, {
+      itemsMax: MESSAGE_BATCH_MAX,
+      bytesOf: (jobId) => Buffer.byteLength(JSON.stringify(jobId)) + 1,
+      send: (jobIds) => findJobs(kafka, source.topic, jobIds),
+      splitsAt,
+    });
+    // One damaged job fails the whole request, and a node of the last release takes only one.
+    this.get = byPartition({
+      send: (places) => kafka.within(getPlacedJobs(kafka, source, named(places))),
+      splitsAt: 'INVALID_REQUEST',
+    });
+    this.cancel = byPartition({ send: (places) => cancel(kafka, source, places, false), splitsAt });
+    this.cancelRunning = byPartition({ send: (places) => cancel(kafka, source, places, true), splitsAt });
+    this.promote = byPartition<boolean>({
+      send: (places) => queueOperation(kafka, 'promoteJobs', source, named(places)),
+    });
+    this.retry = byPartition({ send: (places) => retry(kafka, source, places), itemsMax: RETRIES_MAX });
+  }
+}

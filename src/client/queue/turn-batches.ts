@@ -1,0 +1,63 @@
+/** Combines the calls of one turn of the event loop into few requests. */
+import { ClientError } from '../client-error.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+
+export interface BatchPlan<Item, Output> {
+  /** Items with different keys never share a request. */
+  readonly keyOf?: (item: Item) => number;
+  readonly itemsMax: number;
+  /** An item's share of the 64 KiB of a request. */
+  readonly bytesOf?: (item: Item) => number;
+  /** Resolves to one output for each item. */
+  send(items: readonly [Item, ...Item[]]): Promise<readonly Output[]>;
+  /** After a refusal with this code, each item is sent alone. */
+  readonly splitsAt?: ClientError['code'];
+}
+
+interface Batch<Item, Output> {
+  readonly items: [Item, ...Item[]];
+  readonly callers: { resolve(output: Output): void; reject(error: unknown): void }[];
+  bytes: number;
+}
+
+const BYTES_MAX = 60_000;
+
+export class TurnBatches<Item, Output> {
+  readonly #clock: KafkaClient['ports']['clock'];
+  readonly #plan: BatchPlan<Item, Output>;
+  readonly #open = new Map<number, Batch<Item, Output>>();
+
+  constructor({ ports }: KafkaClient, plan: BatchPlan<Item, Output>) {
+    this.#clock = ports.clock;
+    this.#plan = plan;
+  }
+
+  add(item: Item): Promise<Output> {
+    const { keyOf, bytesOf, itemsMax } = this.#plan;
+    const [key, bytes] = [keyOf?.(item) ?? 0, bytesOf?.(item) ?? 0];
+    return new Promise((resolve, reject) => {
+      const open = this.#open.get(key);
+      if (open !== undefined && open.items.length < itemsMax && open.bytes + bytes <= BYTES_MAX) {
+        open.items.push(item);
+        open.callers.push({ resolve, reject });
+        open.bytes += bytes;
+        return;
+      }
+      const batch: Batch<Item, Output> = { items: [item], callers: [{ resolve, reject }], bytes };
+      this.#open.set(key, batch);
+      this.#clock.defer(() => {
+        if (this.#open.get(key) === batch) this.#open.delete(key);
+        void this.#send(batch);
+      });
+    });
+  }
+
+  async #send({ items, callers }: Omit<Batch<Item, Output>, 'bytes'>): Promise<void> {
+    const [sent] = await Promise.allSettled([this.#plan.send(items)]);
+    if (sent.status === 'fulfilled') return callers.forEach((caller, at) => caller.resolve(sent.value[at] as Output));
+    const error: unknown = sent.reason;
+    if (items.length > 1 && error instanceof ClientError && error.code === this.#plan.splitsAt)
+      for (const [at, item] of items.entries()) void this.#send({ items: [item], callers: callers.slice(at, at + 1) });
+    else for (const caller of callers) caller.reject(error);
+  }
+}
