@@ -1,11 +1,13 @@
 /**
  * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla and of BullMQ, without and with
  * results. One process sends in bulks and runs one worker. A round lasts from the first send until the last job is recorded as finished.
- * Then it times single jobs from send to handler, one after the other and with pauses. `--latency` runs only that part.
+ * Then it times single jobs from send to handler, one after the other and with pauses. Last, for Flotilla alone, it times 1,000 gets and
+ * cancels at once, and pages of a list of `--backlog` jobs. `--latency`, `--calls` and `--pages` run only those parts.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { Figures, figureTable, percentile, rounded } from '../figure.ts';
 import type { Figure } from '../figure.ts';
+import { measureAdmin } from './admin.ts';
 import { startBullMq } from './bullmq.ts';
 import { startFlotilla } from './flotilla.ts';
 import { emailOf } from './job-system.ts';
@@ -124,24 +126,41 @@ async function compareLatency(
 async function main(): Promise<number> {
   const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
   const { values } = parseArgs({
-    options: { jobs: option(100_000), rounds: option(3), concurrency: option(256), latency: { type: 'boolean' } },
+    options: {
+      jobs: option(100_000),
+      rounds: option(3),
+      concurrency: option(256),
+      backlog: option(1_000_000),
+      latency: { type: 'boolean' },
+      calls: { type: 'boolean' },
+      pages: { type: 'boolean' },
+    },
   });
-  const load = { jobs: Number(values.jobs), rounds: Number(values.rounds), concurrency: Number(values.concurrency) };
+  const load = {
+    jobs: Number(values.jobs),
+    rounds: Number(values.rounds),
+    concurrency: Number(values.concurrency),
+    backlog: Number(values.backlog),
+  };
   if (!Object.values(load).every((value) => Number.isInteger(value) && value > 0)) {
-    console.error('--jobs, --rounds and --concurrency must be positive integers');
+    console.error('--jobs, --rounds, --concurrency and --backlog must be positive integers');
     return 64;
   }
   const all: Figure[] = [];
+  const figuresOf = (name: string): Figures => new Figures(name, 'always', (figure) => all.push(figure));
+  const isAll = [values.latency, values.calls, values.pages].every((part) => part === undefined);
+  const { latency = isAll, calls = isAll, pages = isAll } = values;
   const systems: JobSystem[] = [];
   try {
-    for (const start of [startFlotilla, startBullMq]) systems.push(await start());
-    const figuresOf = (name: string): Figures => new Figures(name, 'always', (figure) => all.push(figure));
-    for (const keepsResults of values.latency === true ? [] : [false, true])
+    for (const start of latency ? [startFlotilla, startBullMq] : []) systems.push(await start());
+    for (const keepsResults of isAll ? [false, true] : [])
       await compare(systems, load, keepsResults, figuresOf(keepsResults ? 'with results' : 'no results'));
-    for (const single of SINGLE_JOBS) await compareLatency(systems, load.rounds, single, figuresOf(single.name));
+    for (const single of latency ? SINGLE_JOBS : [])
+      await compareLatency(systems, load.rounds, single, figuresOf(single.name));
   } finally {
     for (const system of systems) await system.close();
   }
+  if (calls || pages) await measureAdmin({ calls, pages }, load, figuresOf);
   console.log(figureTable(all));
   return 0;
 }

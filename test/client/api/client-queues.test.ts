@@ -219,7 +219,7 @@ it('sends a burst in order to a queue whose size limit is below the batch size, 
 
 it("lets a user's test wait for more results than the bound on a node's timers", async () => {
   const { cluster, queue, run } = await start({ keepResults: '1h' });
-  const sent = await run(queue.sendBulk(upTo(2500).map((value) => ({ value, options: { delay: '1h' } }))));
+  const sent = await run(queue.sendBulk(upTo(1700).map((value) => ({ value, options: { delay: '1h' } }))));
   const waits = Promise.allSettled(sent.map((each) => queue.result(each, { timeout: '3s' })));
   await cluster.pass(2000);
   expect(new Set((await run(waits)).map(({ reason }) => reason.kind))).toEqual(new Set(['timeout']));

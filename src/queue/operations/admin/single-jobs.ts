@@ -17,12 +17,12 @@ import { AdminCalls, belowLevel } from './leader-calls.ts';
 import { deadLetterQueues, decodeCursor, encodeCursor, isPlace, keeperAt, letterPage, startOf } from './places.ts';
 import type { Place } from './places.ts';
 
-interface Named {
+export interface Named {
   readonly partition: number;
   readonly offsets: readonly number[];
 }
 
-interface Retried {
+export interface Retried {
   /** The offsets that this step has retried. */
   readonly retried: readonly number[];
   /** Null at the end. */
