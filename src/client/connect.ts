@@ -38,6 +38,7 @@ export type * from './api/jobs/flow-types.ts';
 export type * from './api/jobs/queue-types.ts';
 export type * from './api/jobs/schedule-types.ts';
 export { JobError } from './api/jobs/job-results.ts';
+export type * from './api/jobs/child-types.ts';
 export type * from './api/jobs/result-types.ts';
 export { BulkSendError } from './api/jobs/bulk-send-error.ts';
 export type * from './api/topics/topic-types.ts';

@@ -105,3 +105,5 @@ export {
   SCHEDULE_LIMITS,
 } from './schedule.ts';
 export type { MissedPolicy, ScheduleDefinition, ScheduleMessage, ScheduleStatus, ScheduleTiming } from './schedule.ts';
+export { CHILD_HEADER, FAILURE_POLICIES, isWaitHeader, readStage, stageHeader, WAIT_LIMITS } from './child-jobs.ts';
+export type { FailurePolicy, Stage } from './child-jobs.ts';

@@ -5,6 +5,7 @@ export const REPORT_LIMITS = {
   /** Encoded bytes. */
   result: 64 << 10,
   progress: 4 << 10,
+  state: 64 << 10,
   /** An error as a client sends it. */
   error: 64 << 10,
   /** Of all reports in one request. */
@@ -73,7 +74,7 @@ function parsed(text: string): unknown {
 }
 
 /** Bytes stay bytes, and anything else is JSON. Throws if the value has no JSON form or exceeds its limit. */
-export function encodeReport(field: 'result' | 'progress', value: unknown): Uint8Array {
+export function encodeReport(field: 'result' | 'progress' | 'state', value: unknown): Uint8Array {
   if (value === undefined) return UNDEFINED;
   const bytes = ArrayBuffer.isView(value) ? view(value) : null;
   const body = bytes ?? (JSON.stringify(value) as string | undefined);

@@ -44,8 +44,18 @@ export class AtomicCommits {
   async run<Value>(build: (tx: AtomicTransaction) => Value | PromiseLike<Value>): Promise<Value> {
     checkFunction('the argument of atomically', build);
     const content: DraftContent = { sends: [], acks: [], positions: new Set(), errors: [], isOpen: true };
+    return this.#run(content, () => build(new AtomicDraft(this.#context, content)));
+  }
+
+  /** The commit begins at once, so no later settlement of the job comes first. */
+  sendChildren(job: Enlistment, children: readonly OutgoingRecord[]): Promise<void> {
+    const sends = children.map((record) => ({ record, isQueue: true }));
+    return this.#run({ sends, acks: [job], positions: new Set(), errors: [], isOpen: false }, () => undefined);
+  }
+
+  async #run<Value>(content: DraftContent, build: () => Value | PromiseLike<Value>): Promise<Value> {
     try {
-      const value = await build(new AtomicDraft(this.#context, content));
+      const value = content.isOpen ? await build() : (undefined as Value);
       content.isOpen = false;
       if (content.errors.length > 0) throw content.errors[0];
       for (const position of content.positions) position.check();

@@ -20,7 +20,7 @@ const OWN_JOB = 'a job or message that this client has received';
 const IN_THREAD =
   'tx.ack cannot take a job of a worker thread or of another client: pass work() a function, not a module';
 
-function sizeOf({ key, value, headers = [] }: OutgoingRecord): number {
+export function sizeOf({ key, value, headers = [] }: OutgoingRecord): number {
   const headerBytes = headers.reduce((sum, each) => sum + Buffer.byteLength(each.key) + (each.value?.length ?? 0), 0);
   return (key?.length ?? 0) + (value?.length ?? 0) + headerBytes;
 }

@@ -21,6 +21,7 @@ import { HealthProbe } from './health-probe.ts';
 import { sendRecord, topicRecord } from './message.ts';
 import { Pacer } from './pacer.ts';
 import { FanoutHandle, QueueHandle } from './jobs/queue-handles.ts';
+import { ChildJobs } from './jobs/child-jobs.ts';
 import type { QueueContext } from './jobs/queue-handles.ts';
 import type { Fanout, Queue, QueueOptions } from './jobs/queue-types.ts';
 import { TopicConsumer } from './topics/topic-consumer.ts';
@@ -108,6 +109,7 @@ class ClusterClient implements Client {
       onError,
       findTracer,
       start: (create) => this.#start(create),
+      childJobs: () => new ChildJobs(this.#queues, this.#commits),
     };
     this.#commits = new AtomicCommits(this.#queues);
     const report = guarded(onError, this.#queues);

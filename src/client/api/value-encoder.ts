@@ -63,10 +63,11 @@ export class ValueEncoder {
   }
 
   /** Throws if the value has no JSON form or exceeds its limit. */
-  report(topic: string, field: 'result' | 'progress', value: unknown): Uint8Array {
+  report(topic: string, field: 'result' | 'progress' | 'state', value: unknown): Uint8Array {
     const bytes = bytesOf(value);
     const report = encodeReport(field, bytes ?? value);
     const loss = bytes === null ? findLoss(value) : null;
+    if (loss?.isTotal === true && field === 'state') throw new TypeError(describeLoss(field, loss));
     if (loss?.isTotal === true) return this.#drop(topic, field, describeLoss(field, loss));
     if (loss !== null) this.#warn(topic, describeLoss(field, loss));
     return report;

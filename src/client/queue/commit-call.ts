@@ -6,6 +6,7 @@
  */
 import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
+import type { BrokerLink } from '../broker-link.ts';
 import { ClientError, refusal } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
@@ -27,7 +28,15 @@ const REPEAT_MS = 5 * 60_000;
 /** A large commit gets a longer timeout. */
 const BYTES_PER_MS = 2000;
 
+/** An earlier version has no field for it, and would acknowledge the job. */
+const WAIT_VERSION = 3;
+
+/** Whether this node knows child jobs. */
+export const knowsWaits = (link: BrokerLink): boolean => (link.version(API) ?? 0) >= WAIT_VERSION;
+
 const timedOut = (): ClientError => new ClientError('closed', 'the call has timed out');
+
+export type CommitWait = NonNullable<Decoded<typeof API.request>['wait']>;
 
 export interface CommitAck {
   readonly source: QueueSource;
@@ -35,6 +44,8 @@ export interface CommitAck {
   /** Null outside a worker. */
   readonly session: ConsumerSession | null;
   readonly report: Uint8Array | undefined;
+  /** The job waits for the commit's sends instead. */
+  readonly wait?: CommitWait | undefined;
 }
 
 export type CommitPosition = Decoded<typeof API.request>['positions'][number];
@@ -85,6 +96,10 @@ export class CommitCall {
     this.#timeoutMs = kafka.requestTimeoutMs + Math.floor(bytes / BYTES_PER_MS);
   }
 
+  get #wait(): CommitWait | null {
+    return this.#request.acks[0]?.wait ?? null;
+  }
+
   /** Rejects with {@link CommitError}. */
   async run(): Promise<CommitResponse> {
     const kafka = this.#kafka;
@@ -129,6 +144,12 @@ export class CommitCall {
     if (kafka.moves !== moves) throw new ClientError('unreachable', 'the client has moved to another cluster');
     const obstacle = this.#obstacleAfterMove();
     if (obstacle !== null) return obstacle;
+    if (this.#wait !== null && !knowsWaits(link))
+      return refusal(
+        errorCode('UNSUPPORTED_VERSION'),
+        'waitFor',
+        'child jobs need Flotilla 0.9.0: upgrade the cluster',
+      );
     this.#sentAtMove = moves;
     const sentAt = kafka.ports.clock.wallNow();
     const isOverdue = sentAt - (this.#doubt?.sentAt ?? sentAt) > REPEAT_MS;
@@ -172,7 +193,7 @@ export class CommitCall {
     const sends = await placeRecords(this.#kafka, this.#request.sends);
     const isOneAppend =
       !this.#needsCoordinator && this.#request.positions.length === 0 && mayBeOneAppend(sends, this.#request.acks);
-    const producerId = isOneAppend ? await producerIdOf(this.#kafka, session) : null;
+    const producerId = isOneAppend && this.#wait === null ? await producerIdOf(this.#kafka, session) : null;
     return { sends, producerId: producerId ?? -1, coordinator: this.#sessions.coordinators.get(node) ?? node };
   }
 
@@ -188,7 +209,8 @@ export class CommitCall {
     const { positions } = this.#request;
     const attempt = this.#attempts;
     this.#attempts += 1;
-    return { ...route, sends, acks, positions, session: id, sequence, attempt, isRepeat: this.#doubt !== null };
+    const isRepeat = this.#doubt !== null;
+    return { ...route, sends, acks, positions, wait: this.#wait, session: id, sequence, attempt, isRepeat };
   }
 
   /** First the node of a worker's consumer. */

@@ -76,9 +76,9 @@ export class WorkerResults {
     this.#encode = encode;
   }
 
-  /** Undefined while the queue keeps no results. */
-  report({ partition, offset, token }: Receipt, value: unknown): Uint8Array | undefined {
-    if (this.#areKept) return this.#encode(value);
+  /** Undefined while the queue keeps no results. Those of children are always kept. */
+  report({ partition, offset, token }: Receipt, value: unknown, isChild = false): Uint8Array | undefined {
+    if (this.#areKept || isChild) return this.#encode(value);
     const kept = remembered(value);
     if (kept === UNFIT) return undefined;
     const at = this.#next * FIELDS;

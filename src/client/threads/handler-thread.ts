@@ -4,7 +4,7 @@ import type { Clock, StartThread, Thread, ThreadListener, Timer } from '../../pl
 import type { HeldMessage } from '../api/jobs/held-message.ts';
 import type { JobAbortedError } from '../api/job-aborted-error.ts';
 import { errorFields, JOB_METHODS, jobFields, unpack } from './thread-messages.ts';
-import type { FromThread, JobCall, ToThread } from './thread-messages.ts';
+import type { FromThread, JobCall, JobMethod, ToThread } from './thread-messages.ts';
 import { THREAD_SCRIPT } from './thread-script.ts';
 
 const LOAD_TIMEOUT_MS = 60_000;
@@ -22,6 +22,15 @@ interface Task {
   abortReason?: JobAbortedError;
   /** What its calls with invalid arguments have thrown, by the id of the call. */
   refusals?: Map<number, unknown>;
+}
+
+/** `job` is null once its handler has ended. */
+function callJob(job: HeldMessage | null, method: JobMethod, argument: unknown): Promise<unknown> {
+  if (method !== 'waitFor' && method !== 'children') return job?.[method](argument as never) ?? Promise.resolve(false);
+  if (job === null) throw new TypeError(`${method} was called after the job's handler had ended`);
+  return method === 'children'
+    ? job.childPage(argument as number)
+    : job.waitFor(...(argument as Parameters<HeldMessage['waitFor']>));
 }
 
 export class HandlerThread implements ThreadListener {
@@ -122,7 +131,7 @@ export class HandlerThread implements ThreadListener {
     const fail = (error: unknown, isRefused = false): void =>
       this.#post({ kind: 'reply', id, error: errorFields(error), isRefused });
     try {
-      const result = this.#jobOf(run)?.[method](unpack(argument) as never) ?? Promise.resolve(false);
+      const result = callJob(this.#jobOf(run), method, unpack(argument));
       result.then((value) => this.#post({ kind: 'reply', id, value }), fail);
     } catch (error) {
       if (this.#task !== null) (this.#task.refusals ??= new Map()).set(id, error);

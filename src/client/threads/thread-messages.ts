@@ -7,7 +7,8 @@ import type { HeldMessage } from '../api/jobs/held-message.ts';
 import type { QueueMessage } from '../api/jobs/queue-types.ts';
 
 export const JOB_METHODS = ['ack', 'retry', 'postpone', 'reject', 'bury', 'renew', 'progress'] as const;
-export type JobMethod = (typeof JOB_METHODS)[number];
+/** The script has code of its own for the last two. */
+export type JobMethod = (typeof JOB_METHODS)[number] | 'waitFor' | 'children';
 
 /** A new member of `QueueMessage` does not compile until it is copied or listed as a method. */
 type JobFields = Omit<
@@ -32,6 +33,7 @@ export type Packed =
   | { readonly kind: 'json'; readonly text: string; readonly loss: Loss | null }
   | { readonly kind: 'formless'; readonly type: keyof typeof FORMLESS }
   | { readonly kind: 'invalid'; readonly reason: string }
+  | { readonly kind: 'list'; readonly items: readonly Packed[] }
   | { readonly kind: 'options'; readonly entries: readonly (readonly [string, Packed])[] }
   | {
       readonly kind: 'error';
@@ -61,7 +63,7 @@ export type FromThread =
 export type ToThread =
   | { readonly kind: 'run'; readonly run: number; readonly fields: JobFields }
   | { readonly kind: 'abort'; readonly run: number; readonly reason: ErrorFields }
-  | { readonly kind: 'reply'; readonly id: number; readonly value: boolean }
+  | { readonly kind: 'reply'; readonly id: number; readonly value: unknown }
   /** `isRefused`: outside a thread, the call would have thrown. */
   | { readonly kind: 'reply'; readonly id: number; readonly error: ErrorFields; readonly isRefused: boolean }
   | { readonly kind: 'exit' };
@@ -89,6 +91,8 @@ export function jobFields(job: HeldMessage): JobFields {
     deadLetter,
     schedule,
     jobId: job.jobId,
+    stage: job.stage,
+    state: job.state instanceof Uint8Array ? copy(job.state) : job.state,
     limit: job.attemptLimit ?? { error: errorFields(unknownAttemptLimit()) },
     ...bytes,
   };
@@ -96,8 +100,8 @@ export function jobFields(job: HeldMessage): JobFields {
 
 /** Of an error of the client. Cloning it would drop its name and fields. */
 export function errorFields(error: unknown): ErrorFields {
-  const { name, message, stack, kind, code } = error as ErrorFields;
-  return { name, message, stack, kind, code };
+  const { name, message, stack, kind, code, outcome } = error as ErrorFields;
+  return { name, message, stack, kind, code, ...(outcome !== undefined && { outcome }) };
 }
 
 export function unpack(packed: Packed): unknown {
@@ -118,6 +122,8 @@ export function unpack(packed: Packed): unknown {
           throw new TypeError(packed.reason);
         },
       };
+    case 'list':
+      return packed.items.map(unpack);
     case 'options':
       return Object.fromEntries(packed.entries.map(([key, value]) => [key, unpack(value)]));
     case 'error': {

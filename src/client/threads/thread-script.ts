@@ -88,6 +88,31 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
     return { kind: 'options', entries };
   }
 
+  // Only a value and a state travel as JSON. Options may have bytes and dates, and a queue travels by name.
+  function packWait([stage, children, options]) {
+    const cloned = (value) => ({ kind: 'plain', value });
+    const fields = (object, packers) =>
+      isObject(object)
+        ? { kind: 'options', entries: Object.entries(object).map(([key, value]) => [key, (packers[key] ?? cloned)(value)]) }
+        : pack(object);
+    const queue = (value) => pack(isObject(value) ? (value.name ?? {}) : value);
+    const list = Array.isArray(children)
+      ? { kind: 'list', items: Array.from(children, (child) => fields(child, { queue, value: pack })) }
+      : pack(children);
+    return { kind: 'list', items: [pack(stage), list, fields(options, { state: pack })] };
+  }
+
+  const withBuffer = (value) => (value instanceof Uint8Array ? buffer(value) : value);
+
+  async function* outcomes(run) {
+    for (let from = 0, total = 1; from < total; ) {
+      const page = await call(run, 'children', from);
+      for (const outcome of page.outcomes) yield { ...outcome, result: withBuffer(outcome.result) };
+      from += page.outcomes.length;
+      total = page.total;
+    }
+  }
+
   // A promise that knows whether the handler has awaited it.
   class Reply extends Promise {
     static get [Symbol.species]() {
@@ -101,9 +126,10 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
 
   function call(run, method, argument) {
     const id = (calls += 1);
-    const settles = method !== 'renew' && method !== 'progress';
+    const settles = !['renew', 'progress', 'children'].includes(method);
+    const packed = (method === 'waitFor' ? packWait : settles ? packOptions : pack)(argument);
+    post({ kind: 'call', run: run.id, id, method, argument: packed });
     if (settles) run.settlements.set(id, method);
-    post({ kind: 'call', run: run.id, id, method, argument: settles ? packOptions(argument) : pack(argument) });
     run.unawaited.add(id);
     const reply = new Reply((resolve, reject) =>
       replies.set(id, ({ value, error, isRefused }) => {
@@ -127,6 +153,8 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
     const rawHeaders = fields.rawHeaders.map((header) => ({ key: header.key, value: buffer(header.value) }));
     const shared = {
       ...Object.fromEntries(methods.map((method) => [method, (argument) => call(run, method, argument)])),
+      waitFor: (...given) => call(run, 'waitFor', given),
+      children: () => outcomes(run),
       text: () => value?.toString() ?? '',
       json: () => JSON.parse(value?.toString() ?? 'null'),
       get maxAttempts() {
@@ -157,7 +185,8 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
         },
       },
     };
-    return Object.assign(Object.create(shared), fields, { value, rawKey: buffer(fields.rawKey), rawHeaders });
+    const state = withBuffer(fields.state);
+    return Object.assign(Object.create(shared), fields, { value, rawKey: buffer(fields.rawKey), rawHeaders, state });
   }
 
   async function handle({ run: id, fields }) {

@@ -37,6 +37,8 @@ export const messageGet = {
       result: 'bytes?',
       timestamp: 'int64',
       ...CONTENT,
+      /** It has a parent or has waited, which the operation `tree` describes. */
+      isInTree: 'bool 0+ tag 0 = false',
     }),
   },
 } as const satisfies ApiSchema;

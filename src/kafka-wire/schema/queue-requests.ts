@@ -211,7 +211,7 @@ export const queueOperation = {
 export const queueCommit = {
   key: 21_013,
   name: 'QueueCommit',
-  versions: [0, 2],
+  versions: [0, 3],
   flexible: 0,
   request: {
     /** With -1, the node chooses the partition or the timestamp. */
@@ -249,6 +249,8 @@ export const queueCommit = {
       /** Stored with the offset. */
       metadata: 'string 2+ tag 0',
     }),
+    /** The job in `acks` waits for the sends, which are its children, instead of being acknowledged. `state` is like a result. */
+    wait: struct('{}? 3+ = null', { stage: 'string', state: 'bytes', continuesOnFailure: 'bool', timeoutMs: 'int64' }),
   },
   response: {
     ...STATUS,

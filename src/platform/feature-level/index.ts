@@ -70,6 +70,8 @@ export const FeatureLevel = {
    * - The mark `forced` in a voters entry.
    * - Metadata: `eligible_directory` in a partition's lossy replicas.
    * - The header `flotilla-half-nonce`, which is part of a half message's id.
+   * - Child jobs: the state `waiting` and its line at the end of a checkpoint, the settlement `wait`, the reports of waits and claims,
+   *   and the calls `children-*`.
    * - Queues: the note `finished/purged`. Calls: `job-page`, `count-finished`, `purge-finished`, `change-jobs`, the `only` of
    *   `bulk-step`, and the `tag`, `origins` and `appendedBefore` of `browse`.
    */

@@ -5,7 +5,7 @@ import { READ } from './operation.ts';
 import type { Operation } from './operation.ts';
 import { partitionOf } from './partitions.ts';
 
-export const NOT_HELD: readonly MessageState[] = ['ready', 'delayed', 'buried'];
+export const NOT_HELD: readonly MessageState[] = ['ready', 'delayed', 'buried', 'waiting'];
 
 export const cancel: Operation<MessageId & { readonly states?: readonly MessageState[] | undefined }, null> = {
   permission: { ...READ, withoutVhostGrants: true },

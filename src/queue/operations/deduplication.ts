@@ -27,7 +27,7 @@ export interface SentRange {
 const RANGE_MAX = 10_000;
 const VERDICT_WAIT_MS = 5000;
 const WARN_EVERY_MS = 60_000;
-const HOLDS_ID: readonly string[] = ['delayed', 'ready', 'acquired', 'buried'];
+const HOLDS_ID: readonly string[] = ['delayed', 'ready', 'acquired', 'buried', 'waiting'];
 
 export class Deduplication {
   readonly #context: OperationContext;

@@ -15,6 +15,7 @@ import { browse, list } from './admin/list.ts';
 import { purgeByState } from './admin/purge-by-state.ts';
 import { cancelJobs, findJobs, promoteJobs, retryJobs } from './admin/single-jobs.ts';
 import { cancel } from './cancel.ts';
+import { children, tree } from './children/index.ts';
 import { counts } from './counts.ts';
 import { duplicates, findJob, isDuplicate } from './deduplication.ts';
 import { deletion } from './delete.ts';
@@ -51,6 +52,8 @@ export const OPERATIONS = {
   list,
   returning,
   jobs,
+  children,
+  tree,
   listSchedules,
   setSchedule,
   deleteSchedule,

@@ -1,16 +1,18 @@
 /** The queue service for one caller: checks each call's arguments and permissions, and sends it to the partitions concerned. */
 import { millis } from '../../../raft/index.ts';
 import type { Random } from '../../../raft/index.ts';
-import { isHalfTopic, QUEUE_MODE, queueMode } from '../../cluster/metadata/index.ts';
+import { isHalfTopic, metadataClock, QUEUE_MODE, queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, FILTER_LIMITS, withoutAsserted } from '../../message/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
 import type { Action, RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
 import type { CommitPlan, PlannedBatch } from './commit/commit-plan.ts';
+import { PlannedWait } from './commit/planned-wait.ts';
+import { refuseDepth, refuseWait } from './commit/wait-check.ts';
 import type { Committer } from './commit/committer.ts';
 import { aborted } from './commit/types.ts';
-import type { Committed, GroupPosition, QueueTransaction } from './commit/types.ts';
+import type { Committed, GroupPosition, QueueTransaction, WaitRequest } from './commit/types.ts';
 import { denied, deniedCreation } from './denials.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
 import { MESSAGES_MAX, outOfRange, overlongGroup } from './limits.ts';
@@ -160,12 +162,8 @@ export class CallerQueues implements api.Queues {
     return this.#parts.settler.settle(topic.value.id, source.group ?? QUEUE_GROUP, receipt, settlement);
   }
 
-  async commit({
-    sends,
-    settlements,
-    identity,
-    positions = [],
-  }: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
+  async commit(transaction: QueueTransaction): Promise<Committed<readonly MessageId[]>> {
+    const { sends, settlements, identity, positions = [], wait } = transaction;
     const { committer } = this.#parts;
     const plan = committer.plan();
     const places: (readonly [PlannedBatch, number])[] = [];
@@ -174,7 +172,9 @@ export class CallerQueues implements api.Queues {
       if ('kind' in batch) return aborted(batch);
       places.push([batch, batch.records.length - 1]);
     }
-    for (const { receipt, settlement } of settlements) {
+    const unfit = wait && (await this.#planWait(plan, transaction, wait, places));
+    if (unfit) return aborted(unfit);
+    for (const { receipt, settlement } of wait === undefined ? settlements : []) {
       const topic = this.#source(receipt.source, 'read');
       const refusal = topic.kind === 'error' ? topic : plan.settle(topic.value.id, receipt, settlement);
       if (refusal !== null) return aborted(refusal);
@@ -191,6 +191,30 @@ export class CallerQueues implements api.Queues {
       kind: 'ok',
       value: places.map(([{ partition, base }, index]) => ({ partition, offset: base < 0 ? -1 : base + index })),
     };
+  }
+
+  async #planWait(
+    plan: CommitPlan,
+    transaction: QueueTransaction,
+    wait: WaitRequest,
+    places: readonly (readonly [PlannedBatch, number])[],
+  ): Promise<QueueError | null> {
+    const { receipt } = transaction.settlements[0] ?? {};
+    if (receipt === undefined) return queueError('invalid', 'a wait needs a job');
+    const topic = outOfRange({ offset: receipt.offset }) ?? this.#source(receipt.source, 'read');
+    if (topic.kind === 'error') return topic;
+    const image = this.#parts.image();
+    const refusal =
+      plan.parts.map(({ participant }) => denied(this.#access, 'read', participant.topic)).find(Boolean) ??
+      refuseWait(image, topic.value, transaction, wait, plan);
+    if (refusal !== null) return refusal;
+    const parent = { topicId: topic.value.id, topic: topic.value.name, partition: receipt.partition };
+    const depth = places.length === 0 ? ok(0) : await this.#parts.committer.depthOf(parent, receipt.offset);
+    if (depth.kind === 'error') return depth;
+    const children = places.map(([batch]) => batch);
+    const knownAt = metadataClock(image);
+    plan.wait(new PlannedWait({ ...wait, parent, receipt, knownAt, depth: depth.value + 1 }, plan.parts, children));
+    return refuseDepth(depth.value + 1);
   }
 
   #planPosition(plan: CommitPlan, position: GroupPosition): QueueError | null {

@@ -43,4 +43,6 @@ export type {
   PositionPort,
   PositionRequest,
   TransactionPort,
+  WaitRequest,
 } from './commit/types.ts';
+export { refuseBelowChildren } from './commit/wait-check.ts';

@@ -39,7 +39,7 @@ async function withMessages(
     if (jobs.length > 0 && (isUnread || room < 0)) break;
     jobs.push({
       ...withHistory(status, finished.get(offset)),
-      dueAt: state === 'delayed' ? (found?.dueAt ?? null) : null,
+      dueAt: state === 'delayed' || state === 'waiting' ? (found?.dueAt ?? null) : null,
       message: found === undefined ? null : storedMessage(subscription.partition.id.index, found.record),
     });
   }

@@ -23,7 +23,7 @@ const VERDICT_WAIT_MS = 5000;
 /** An id of this many characters is within the limit, whatever they are. */
 const SHORT_ID = Math.floor(HEADER_LIMITS.keyBytes / 3);
 const LONE_SURROGATE = /\p{Surrogate}/u;
-const HOLDS_ID: readonly JobState[] = ['ready', 'delayed', 'acquired', 'buried'];
+const HOLDS_ID: readonly JobState[] = ['ready', 'delayed', 'acquired', 'buried', 'waiting'];
 
 type Verdicts = Decoded<typeof API_TABLE.queueDuplicates.schema.response>;
 

@@ -1,14 +1,20 @@
 /** The messages of queues. One that this client has locked has a signal and the calls that settle it. */
 import {
+  CHILD_HEADER,
+  decodeReport,
   DURATION_MAX_MS,
   HEADERS,
   headerText,
+  isWaitHeader,
   readDeadLetter,
   readScheduledRun,
+  readStage,
   SPENT_JOB_ID,
 } from '../../../message/index.ts';
+import type { Stage } from '../../../message/index.ts';
 import { ClientError } from '../../client-error.ts';
-import type { CommitAck } from '../../queue/commit-call.ts';
+import type { OutgoingRecord } from '../../producer.ts';
+import type { CommitAck, CommitWait } from '../../queue/commit-call.ts';
 import { CommitError } from '../../queue/commit-error.ts';
 import type { ReceivedMessage, SettleAction } from '../../queue/queue-requests.ts';
 import type { Report, SettleOutcome } from '../../queue/settler.ts';
@@ -21,6 +27,8 @@ import { JobAbortedError } from '../job-aborted-error.ts';
 import { RecordMessage } from '../message.ts';
 import { attemptLimitOf, unknownAttemptLimit } from './attempt-limit.ts';
 import type { AttemptLimit } from './attempt-limit.ts';
+import type { MessagePlace } from '../message.ts';
+import type { ChildJob, ChildOutcome, WaitOptions } from './child-types.ts';
 import type { DeadLetter, QueueMessage } from './queue-types.ts';
 import type { ScheduledRun } from './schedule-types.ts';
 import type { Duration } from '../topics/topic-types.ts';
@@ -34,10 +42,23 @@ export type Settle = (
   report?: Report,
 ) => void;
 
+export interface OutcomePage {
+  readonly outcomes: readonly ChildOutcome[];
+  readonly total: number;
+}
+
+/** `wait` and `records` throw for bad arguments. */
+export interface ChildCalls {
+  wait(topic: string, stage: string, options: WaitOptions): CommitWait;
+  records(children: readonly ChildJob[]): readonly OutgoingRecord[];
+  commit(job: Enlistment, children: readonly OutgoingRecord[]): Promise<void>;
+  page(parent: MessagePlace, token: number, from: number): Promise<OutcomePage>;
+}
+
 /** The worker or queue handle that a message came from. */
 export interface Holder {
   /** Identifies the client. */
-  readonly host: { readonly values: ValueEncoder };
+  readonly host: { readonly values: ValueEncoder; readonly childJobs: () => ChildCalls };
   readonly settle: Settle;
   /** Hears of a failed settlement, so one that nobody awaits need not end the process. */
   readonly onFailure?: (error: ClientError, message: HeldMessage) => void;
@@ -134,9 +155,13 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   /** One report is sent at a time. The next takes the latest value. */
   #progress: { report: Uint8Array; isSent: boolean; readonly stored: Promise<boolean> } | null = null;
   #aborts: HandlerAbort | null = null;
+  #resumed: (Stage & { readonly value: unknown }) | null | undefined;
 
   constructor(topic: string, received: ReceivedMessage, holder: Holder) {
-    super(topic, received.origin.topicId, received);
+    const { headers } = received;
+    const isInTree = headers.length > 0 && headers.some(isWaitHeader);
+    const record = isInTree ? { ...received, headers: headers.filter((header) => !isWaitHeader(header)) } : received;
+    super(topic, received.origin.topicId, record);
     this.#received = received;
     this.#holder = holder;
   }
@@ -159,7 +184,26 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     return limit;
   }
 
-  /** The latest one that acknowledges it. */
+  get isChild(): boolean {
+    return this.#received.headers.some(({ key }) => key === CHILD_HEADER.key);
+  }
+
+  get stage(): string | null {
+    return this.#stage()?.stage ?? null;
+  }
+
+  get state(): unknown {
+    return this.#stage()?.value;
+  }
+
+  #stage(): (Stage & { readonly value: unknown }) | null {
+    if (this.#resumed !== undefined) return this.#resumed;
+    const stage = readStage(this.#received.headers);
+    const state = decodeReport(stage?.state ?? null);
+    return (this.#resumed = stage && { ...stage, value: 'value' in state ? state.value : undefined });
+  }
+
+  /** The latest one that acknowledges it, or makes it wait. */
   get transaction(): Readonly<JobTransaction> | null {
     return this.#transaction;
   }
@@ -173,7 +217,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     return this.#holder.host === host;
   }
 
-  enlist(result: Uint8Array | undefined): Enlistment {
+  enlist(result: Uint8Array | undefined, wait?: CommitWait): Enlistment {
     if (this.#result !== null) throw new TypeError(`job ${this.id} is settled already`);
     if (this.#transaction !== null && this.#transaction.state !== 'failed')
       throw new TypeError(`job ${this.id} is in a transaction already`);
@@ -188,12 +232,13 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
       begin: () => {
         ack = this.#result === null ? this.#holder.ackOf(this.#received, result) : null;
         if (ack === null) throw settledMeanwhile(this.id);
+        if (wait !== undefined) ack = { ...ack, wait };
         transaction.state = 'committing';
         return ack;
       },
       committed: (node) => {
         transaction.state = 'committed';
-        this.#settledBy = 'ack';
+        this.#settledBy = wait === undefined ? 'ack' : 'postpone';
         this.#result ??= Promise.resolve(true);
         if (ack !== null) this.#holder.onCommitted?.(this.#received, ack, node);
         end();
@@ -294,6 +339,29 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     return this.#result ?? this.#fail('bury', undefined, errorOf(options));
   }
 
+  waitFor(stage: string, children: readonly ChildJob[], options: WaitOptions = {}): Promise<void> {
+    const calls = this.#holder.host.childJobs();
+    const [wait, records] = [calls.wait(this.topic, stage, options), calls.records(children)];
+    const committed = calls.commit(this.enlist(undefined, wait), records);
+    // A worker retries a job whose wait has failed, so one that nobody awaits need not end the process.
+    this.#reportFailure(committed);
+    return committed;
+  }
+
+  async *children<Result>(): AsyncGenerator<ChildOutcome<Result>> {
+    for (let [from, total] = [0, 1]; from < total;) {
+      const page = await this.childPage(from);
+      yield* page.outcomes as readonly ChildOutcome<Result>[];
+      [from, total] = [from + page.outcomes.length, page.total];
+    }
+  }
+
+  childPage(from: number): Promise<OutcomePage> {
+    const token = this.#stage()?.token;
+    if (token === undefined) return Promise.resolve({ outcomes: [], total: 0 });
+    return this.#holder.host.childJobs().page(this, token, from);
+  }
+
   async renew(): Promise<boolean> {
     const isRenewed = await this.#send('renew');
     this.#sawLockLost ||= !isRenewed;
@@ -325,13 +393,17 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
 
   #settled(result: Promise<boolean>, value?: unknown): Promise<boolean> {
     this.#settledWith = value;
+    this.#reportFailure(result);
+    return (this.#result = result);
+  }
+
+  #reportFailure(result: Promise<unknown>): void {
     const { onFailure } = this.#holder;
     if (onFailure !== undefined)
       result.catch((error: unknown) => {
         this.#reportedFailure = describeError(error).message;
         onFailure(error as ClientError, this);
       });
-    return (this.#result = result);
   }
 
   #send(action: SettleAction, durationMs?: number, report?: Report): Promise<boolean> {

@@ -80,6 +80,7 @@ export interface QueueContext extends TaskHost {
   readonly beginSettling: () => () => void;
   readonly onError: ErrorListener;
   readonly findTracer: FindTracer;
+  readonly childJobs: Holder['host']['childJobs'];
   start<Task extends BackgroundTask>(create: () => Task): Task;
 }
 

@@ -1,4 +1,5 @@
 /** The public types of `flotilla/client` for queues, subscriptions and workers. */
+import type { Parenting } from './child-types.ts';
 import type { HistoryCalls } from './history-types.ts';
 import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
 import type { FlowOptions, Pausable, RetryOptions } from './flow-types.ts';
@@ -85,7 +86,7 @@ export interface DeadLetter {
  * A locked message. `ack`, `retry`, `postpone`, `reject` and `bury` resolve to true once committed, and only the first of them counts.
  * False means that this is not confirmed, usually because the lock had expired: the message may be delivered again.
  */
-export interface QueueMessage<Data = unknown, Result = unknown> extends Message {
+export interface QueueMessage<Data = unknown, Result = unknown> extends Message, Parenting {
   json<T = Data>(): T;
   /** 1 on the first delivery. */
   readonly attempts: number;

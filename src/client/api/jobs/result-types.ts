@@ -21,6 +21,7 @@ export type JobState =
   | 'delayed'
   | 'acquired'
   | 'buried'
+  | 'waiting'
   | 'forwarding'
   | 'uncommitted'
   | 'completed'

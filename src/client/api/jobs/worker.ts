@@ -146,7 +146,7 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
   #failedNode: number | null = null;
   #renewal: { readonly timer: Timer; readonly intervalMs: number } | null = null;
 
-  constructor(host: TaskHost, plan: WorkerPlan) {
+  constructor(host: TaskHost & Holder['host'], plan: WorkerPlan) {
     super(host, plan.onError);
     this.#plan = plan;
     this.#concurrency = plan.concurrency;
@@ -572,7 +572,7 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
   /** A job that this worker has lost gets no result from it: the node would take that for the late result of an acknowledged job. */
   #resultOf(lease: Lease | undefined, value: unknown, given?: Report): Report | undefined {
     if (lease === undefined || lease.isLost) return undefined;
-    return given ?? this.#results.report(lease.received, value);
+    return given ?? this.#results.report(lease.received, value, lease.message.isChild);
   }
 
   #ackOf(receipt: ReceivedMessage, report: Uint8Array | undefined): CommitAck | null {
@@ -581,14 +581,19 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
   }
 
   /** A consumer that the commit did not reach needs an ordinary ack to free its prefetch. */
-  #onCommitted(received: ReceivedMessage, { session, report }: CommitAck, node: number): void {
+  #onCommitted(received: ReceivedMessage, { session, report, wait }: CommitAck, node: number): void {
     const message = this.#leases.get(received)?.message;
     this.#leases.delete(received);
     const result = decodeReport(report ?? null);
     if (message !== undefined)
-      this.#listeners.settled(message, 'ack', 'ok', 'value' in result ? result.value : undefined);
+      this.#listeners.settled(
+        message,
+        wait === undefined ? 'ack' : 'postpone',
+        'ok',
+        'value' in result ? result.value : undefined,
+      );
     // Not before the commit: a remembered job is acknowledged again when results are turned on.
-    if (report === undefined) this.#results.report(received, undefined);
+    if (report === undefined && wait === undefined) this.#results.report(received, undefined);
     if (this.#session !== null && (this.#session !== session || session.node !== node))
       this.#settle(received, 'ack', undefined, () => undefined);
   }

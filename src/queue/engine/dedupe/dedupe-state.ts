@@ -117,6 +117,7 @@ export function applyToMessages(
     for (const offset of event.offsets) {
       const run = state.at(offset);
       if (run?.attempts !== 0 || run.state === 'buried' || run.state === 'forwarding') continue;
+      if (run.state === 'waiting') continue;
       const change = finishing(offset, 'debounced');
       beforeReplacing?.(change);
       state.apply(change);

@@ -324,6 +324,11 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#transitions.forceOffsets(offsets, from, to, cause);
   }
 
+  /** Dead-letters a message that no consumer holds. */
+  reject(offset: number): void {
+    this.#transitions.deadLetter({ first: offset, last: offset }, 'rejected');
+  }
+
   /**
    * Makes up to `count` messages of a delayed or buried run ready, and returns their number. They keep their attempts, so one at its
    * delivery limit gets one more delivery.

@@ -34,6 +34,8 @@ import type { Change, MessageState } from './types.ts';
  */
 const LINES = [...MESSAGE_STATES, 'expiring', 'keys', 'copied'] as const;
 export type Line = (typeof LINES)[number];
+/** A checkpoint has the root of `waiting` at its end, and only if the line is used, so that 0.8.0 reads all others. */
+const SAVED_LINES = LINES.filter((line) => line !== 'waiting');
 /** Rows are added anywhere in these, without a look at their neighbours. Only `ready` is often read from the middle. */
 const SCATTERED_LINES: readonly Line[] = ['ready', 'delayed', 'expiring'];
 
@@ -87,11 +89,12 @@ function canExpire(run: Run): boolean {
   return run.expiresAt !== 0 && (run.state === 'ready' || run.state === 'delayed');
 }
 
-/** These follow the states in the byte counters, once they are used. */
-const WAITING_VALUES = MESSAGE_STATES.length;
+/** These follow the first six states in the byte counters, once they are used. */
+const WAITING_VALUES = 6;
 const UNDECIDED_COUNT = WAITING_VALUES + 1;
 const UNDECIDED_BYTES = WAITING_VALUES + 2;
 const UNDECIDED_VALUES = WAITING_VALUES + 3;
+const BYTES_AT: Readonly<Record<MessageState, number>> = { ...STATE_CODES, waiting: WAITING_VALUES + 4 };
 
 function increase(counters: number[], at: number, amount: number): void {
   while (counters.length < at) counters.push(0);
@@ -133,7 +136,7 @@ export class SubscriptionState {
   delayedPriorityMin = 0;
   readonly pager: Pick<Pager, 'loads'>;
   readonly #runs: Table;
-  readonly #lines: Readonly<Record<Line, Table | BufferedLine>>;
+  readonly #lines: Record<Line, Table | BufferedLine>;
   /** By state code. */
   readonly #counts: number[];
   readonly #bytes: number[];
@@ -159,10 +162,11 @@ export class SubscriptionState {
     this.#runs = new Table(pager, RUN_WIDTH, root());
     const tableOf = (line: Line): Table | BufferedLine =>
       SCATTERED_LINES.includes(line) ? new BufferedLine(pager, root(), line !== 'ready') : new Table(pager, 2, root());
-    this.#lines = Object.fromEntries(LINES.map((line) => [line, tableOf(line)])) as Record<Line, Table | BufferedLine>;
+    const lines = LINES.map((line) => [line, line === 'waiting' ? new Table(pager, 2) : tableOf(line)]);
+    this.#lines = Object.fromEntries(lines) as Record<Line, Table | BufferedLine>;
     this.ready = new ReadyLine(pager, this.#lines.ready);
-    this.#counts = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);
-    this.#bytes = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);
+    this.#counts = saved?.numbers() ?? new Array<number>(WAITING_VALUES).fill(0);
+    this.#bytes = saved?.numbers() ?? new Array<number>(WAITING_VALUES).fill(0);
     this.#urgent = saved?.number() ?? 0;
     this.totals =
       saved === undefined
@@ -179,6 +183,14 @@ export class SubscriptionState {
     writeTotals(encoder, this.totals);
   }
 
+  get waitingRoot(): TableRoot {
+    return this.#lines.waiting.root;
+  }
+
+  loadWaiting(pager: Pager, root: TableRoot): void {
+    this.#lines.waiting = new Table(pager, 2, root);
+  }
+
   /** A checkpoint stores their buffers apart from the rest. */
   get bufferedLines(): readonly BufferedLine[] {
     return this.#tables().filter((table) => table instanceof BufferedLine);
@@ -187,6 +199,7 @@ export class SubscriptionState {
   /** Discards all pages. The state must not be used afterwards. */
   destroy(): void {
     for (const table of this.#tables()) table.clear();
+    this.#lines.waiting.clear();
     this.ready.yielded.clear();
     this.history.destroy();
   }
@@ -197,7 +210,7 @@ export class SubscriptionState {
 
   /** Stored bytes of the messages in these states. */
   bytes(states: readonly MessageState[] = MESSAGE_STATES): number {
-    return states.reduce((sum, state) => sum + (this.#bytes[STATE_CODES[state]] ?? 0), 0);
+    return states.reduce((sum, state) => sum + (this.#bytes[BYTES_AT[state]] ?? 0), 0);
   }
 
   /** The sum of `valueSize` over ready and delayed messages. */
@@ -377,7 +390,8 @@ export class SubscriptionState {
   /** Changes are applied to the messages that are present; others are ignored. */
   apply(change: Change): void {
     const { state, cause, mark, yields = false } = change;
-    if (state !== 'delayed' && state !== 'done' && !yields && mark > this.totals.sequence) this.totals.sequence = mark;
+    const isTime = state === 'delayed' || state === 'waiting' || state === 'done';
+    if (!isTime && !yields && mark > this.totals.sequence) this.totals.sequence = mark;
     const owner = change.holder === null ? 0 : this.#ownerOf(change.holder);
     for (let next = change.first; next <= change.last;) {
       const run = this.#extract(next, change.last, state === 'done');
@@ -482,7 +496,7 @@ export class SubscriptionState {
   }
 
   #tables(): readonly (Table | BufferedLine)[] {
-    return [this.#runs, ...LINES.map((line) => this.#lines[line])];
+    return [this.#runs, ...SAVED_LINES.map((line) => this.#lines[line])];
   }
 
   /**
@@ -552,7 +566,7 @@ export class SubscriptionState {
     if (run.state === 'delayed' && sign > 0)
       this.delayedPriorityMin = Math.min(run.priority, this.count('delayed') > 0 ? this.delayedPriorityMin : Infinity);
     increase(this.#counts, STATE_CODES[run.state], count);
-    increase(this.#bytes, STATE_CODES[run.state], count * run.size);
+    increase(this.#bytes, BYTES_AT[run.state], count * run.size);
     if (run.valueSize > 0 && (run.state === 'ready' || run.state === 'delayed'))
       increase(this.#bytes, WAITING_VALUES, count * run.valueSize);
     if (run.state === 'ready' && run.priority < DEFAULT_PRIORITY) this.#urgent += count;

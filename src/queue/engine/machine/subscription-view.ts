@@ -126,7 +126,7 @@ export abstract class SubscriptionView {
       attempts,
       priority,
       appendedAt,
-      dueAt: state === 'delayed' ? run.mark : null,
+      dueAt: state === 'delayed' || state === 'waiting' ? run.mark : null,
       expiresAt: this.state.expiryOf(run) || null,
       lockMs: lock?.durationMs ?? (run.lockMs || this.policy.lockMs),
       lock:

@@ -279,6 +279,7 @@ export class Transitions {
     if (settlement.kind === 'return' && settlement.wasStarted === true && settlement.delayMs === undefined)
       for (const run of this.state.runs(range.first, range.last)) this.returning.note(run, 'shutdown');
     if (settlement.kind === 'return') return this.#return(range, settlement.delayMs);
+    if (settlement.kind === 'wait') return this.#wait(range, settlement.timeoutMs);
     if (settlement.kind === 'reject') return this.deadLetter(range, 'rejected');
     if (settlement.kind === 'bury') return this.#move(range, 'buried', 'buried', settlement.priority);
     this.#release(range, settlement, cause, ending);
@@ -336,6 +337,11 @@ export class Transitions {
     const delayMs = clamp(postponedMs, DELAY_MS_MAX);
     const dueAt = Math.ceil(this.#clock.wallNow()) + delayMs;
     this.#move(range, delayMs === 0 ? 'ready' : 'delayed', 'returned', undefined, dueAt, undefined, true);
+  }
+
+  #wait(range: Range, timeoutMs: number): void {
+    const deadline = Math.ceil(this.#clock.wallNow()) + timeoutMs;
+    this.#move(range, timeoutMs === 0 ? 'ready' : 'waiting', 'returned', undefined, deadline);
   }
 
   /** The place behind all messages so far. Undefined if messages do not yield. */

@@ -2,8 +2,19 @@
 import type { ErrorDetails } from '../../../message/index.ts';
 
 /** States of an unfinished message. A finished message has no state: it is forgotten. Positions are stored on disk. */
-export const MESSAGE_STATES = ['ready', 'delayed', 'acquired', 'buried', 'forwarding', 'uncommitted'] as const;
-/** Only the forwarder or a purge ends `forwarding`. `uncommitted`: part of an open transaction, or waiting for the verdict on its id. */
+export const MESSAGE_STATES = [
+  'ready',
+  'delayed',
+  'acquired',
+  'buried',
+  'forwarding',
+  'uncommitted',
+  'waiting',
+] as const;
+/**
+ * Only the forwarder or a purge ends `forwarding`. `uncommitted`: part of an open transaction, or waiting for the verdict on its id.
+ * `waiting`: for its children.
+ */
 export type MessageState = (typeof MESSAGE_STATES)[number];
 
 /** Why a message changed its state. Positions are stored on disk. */
@@ -172,6 +183,8 @@ export type Settlement =
       /** With `isShutdown`: the worker started no other job during this delivery. */
       readonly isAlone?: boolean | undefined;
     }
+  /** It waits for its children, and the attempt does not count. The receipt's report is the wait. With 0, it has no children. */
+  | { readonly kind: 'wait'; readonly timeoutMs: number }
   | { readonly kind: 'reject' }
   | { readonly kind: 'bury'; readonly priority?: number | undefined }
   /** Restarts the lock, by default with its previous duration. */
@@ -206,7 +219,7 @@ export interface MessageInfo {
   readonly attempts: number;
   readonly priority: number;
   readonly appendedAt: number;
-  /** Set while it is delayed. */
+  /** Its due time while it is delayed, and its deadline while it is waiting. */
   readonly dueAt: number | null;
   readonly expiresAt: number | null;
   /** The lock duration of the current or next delivery. */
@@ -251,7 +264,10 @@ export interface Change {
   readonly last: number;
   readonly state: MessageState | 'done';
   readonly cause: Cause;
-  /** The token (acquired), the due time (delayed), the position in line (buried, forwarding) or the finish time (history.ts); else 0. */
+  /**
+   * The token (acquired), the due time (delayed), the deadline (waiting), the position in line (buried, forwarding) or the finish time
+   * (history.ts); else 0.
+   */
   readonly mark: number;
   /** The new priority, or null to keep it. */
   readonly priority: number | null;

@@ -41,6 +41,7 @@ import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';
 import type { ReportIndex } from './report-index.ts';
 import type { TransientQueues } from './transient-queues.ts';
+import type { Waits } from './waits-api.ts';
 
 /** The group name of a queue's only subscription. */
 export const QUEUE_GROUP = '';
@@ -154,12 +155,14 @@ export interface Subscription {
   /** Needs no consumer: the token is the proof. */
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null>;
 
-  /** Finishes messages without a token. `states` defaults to ready, delayed, buried and acquired; `['delayed']` cancels. */
+  /** Finishes messages without a token. `states` defaults to ready, delayed, buried, waiting and acquired; `['delayed']` cancels. */
   delete(offsets: readonly number[], states?: readonly MessageState[]): Promise<readonly Outcome[] | null>;
   /** Makes buried or delayed messages ready. */
   kickOffsets(offsets: readonly number[]): Promise<readonly Outcome[] | null>;
   /** Purges and kicks, in steps that can be repeated. */
   readonly bulk: BulkSteps;
+  /** Child jobs. Only a queue has any. */
+  readonly waits: Waits;
   /** Delivers nothing for this long. Not replicated. */
   pause(durationMs: number): void;
 

@@ -43,7 +43,7 @@ const SLICE_RUNS = 500;
 const BUSY_PAGES = 2560;
 const BUSY_WAIT_MS = 250;
 
-export const WAITING: readonly MessageState[] = ['ready', 'delayed', 'buried'];
+export const WAITING: readonly MessageState[] = ['ready', 'delayed', 'buried', 'waiting'];
 
 type Stuck = (run: Run) => readonly number[];
 

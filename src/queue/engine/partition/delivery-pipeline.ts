@@ -1,4 +1,5 @@
 /** Turns acquisitions into deliveries: in their order, once they are committed, and within the node's delivery memory. */
+import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import type { WorkBudget } from '../../../../storage/index.ts';
 import { totalStoredBytes } from '../machine/index.ts';
 import type { Grant, Receipt } from '../machine/index.ts';
@@ -20,7 +21,9 @@ export interface DeliveryHost {
   holds(offset: number, token: number): boolean;
   /** Reads an unfinished message from where it is now. */
   locate(offset: number): Found;
-  giveBack(receipts: readonly Receipt[]): void;
+  /** For this delivery only. Null: they cannot be read. */
+  addedHeaders(offset: number): readonly RecordHeader[] | Promise<readonly RecordHeader[] | null> | null;
+  giveBack(receipts: readonly Receipt[], delayMs?: number): void;
   onSent(grants: readonly Grant[]): void;
 }
 
@@ -29,6 +32,9 @@ export interface Loaded {
   /** Ends their charge. */
   readonly release: () => void;
 }
+
+/** A job whose wait is damaged is tried again after this long. */
+const UNREADABLE_MS = 5000;
 
 function receiptsOf({ first, last, token }: Grant): Receipt[] {
   return Array.from({ length: last - first + 1 }, (_, index) => ({ offset: first + index, token }));
@@ -179,14 +185,19 @@ export class DeliveryPipeline {
         hasWaited ||= found instanceof Promise || found === null;
         if (found instanceof Promise) found = await found;
         found ??= await host.locate(offset);
-        if (!host.holds(offset, token)) continue;
+        let added = host.addedHeaders(offset);
+        hasWaited ||= added instanceof Promise;
+        if (added instanceof Promise) added = await added;
+        if (added === null) host.giveBack([{ offset, token }], UNREADABLE_MS);
+        if (added === null || !host.holds(offset, token)) continue;
         if (found === null) {
           // Its batch is damaged. Later messages of its group must not overtake it.
           this.#oversizedBelow = this.#lastToken + 1;
           host.giveBack(receiptsOf({ ...grant, first: offset }));
           break;
         }
-        const { record } = found;
+        const record =
+          added.length === 0 ? found.record : { ...found.record, headers: [...found.record.headers, ...added] };
         const batch = found.batch.bytes;
         storedBytes += grant.size;
         payload += payloadBytes(record);

@@ -27,3 +27,6 @@ export { SEAL_NOTE } from './seal.ts';
 export { generationOf } from './subscription-registry.ts';
 export { FORWARDING_WAIT_MS } from './partition-leader.ts';
 export { MESSAGE_BYTES_MAX } from './publish-check.ts';
+export { encodeWait } from './wait-record.ts';
+export type { ChildBatch, Claim, NamedPartition, OffsetSpan, Wait } from './wait-record.ts';
+export type { FoundClaim, FoundWait, Tally, WaitingPosition, WaitListener, Waits } from './waits-api.ts';

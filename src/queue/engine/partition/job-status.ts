@@ -6,6 +6,8 @@ export interface JobQuery {
   readonly offsets: readonly number[];
   /** Set: leaves out the messages that may still be processed, and waits this long for the first outcome. */
   readonly waitMs: number | null;
+  /** The result ends with the job whose reports exceed this. Default: 4 MiB. */
+  readonly bytesMax?: number;
 }
 
 /** What is known of a message, finished or not. */
@@ -21,6 +23,8 @@ export interface JobStatus {
   /** As the worker sent them. */
   readonly progress: Uint8Array | null;
   readonly result: Uint8Array | null;
+  /** It has a parent, or has waited. */
+  readonly isInTree?: boolean;
 }
 
 /** Consecutive messages that were finished together. */

@@ -44,6 +44,7 @@ import type { DeliveryMemory, Reservation } from './delivery-memory.ts';
 import { DeliveryPipeline } from './delivery-pipeline.ts';
 import type { Loaded } from './delivery-pipeline.ts';
 import { HeldMessages, MESSAGE_HEAP_BYTES } from './held-messages.ts';
+import { LedWaits } from './led-waits.ts';
 import { PREFETCH_RANGES } from './message-reader.ts';
 import type { Found, MessageReader } from './message-reader.ts';
 import { applyEntry } from './partition-state.ts';
@@ -57,7 +58,7 @@ import { linkAllowance } from '../../../replication/rpc/index.ts';
 /** What a subscription needs from the partition's leader. */
 export interface SubscriptionHost {
   readonly partition: Partition;
-  readonly state: BulkHost['leader']['state'];
+  readonly state: BulkHost['leader']['state'] & { readonly gaps: readonly unknown[] };
   /** See `PartitionState`. */
   readonly isWithinBatch: boolean;
   readonly clock: Clock;
@@ -82,6 +83,8 @@ export interface SubscriptionHost {
   expedite(): void;
   /** Appends everything decided so far. False if the log takes no writes. */
   flush(): boolean;
+  /** Appends one record at once. */
+  append(entries: readonly ControlEntry[]): boolean;
   /** Lets the following records use the floor of the disk reserve. */
   useFloor(): void;
   /** Like `commit`, but appends a record even if nothing has changed. */
@@ -112,6 +115,7 @@ export class LedSubscription implements Subscription {
   readonly flow: SubscriptionFlow;
   readonly prepared: PreparedSettlements;
   readonly bulk: BulkRuns;
+  readonly waits: LedWaits;
   readonly #host: SubscriptionHost;
   readonly #consumers = new Map<string, { readonly state: MachineConsumer; readonly options: ConsumerOptions }>();
   /** Holders, by {@link prefixOf}. */
@@ -148,7 +152,9 @@ export class LedSubscription implements Subscription {
       isClosed: () => this.#closed,
       holds: (offset, token) => this.#machine.holds(offset, token),
       locate: (offset) => this.#locate(offset),
-      giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
+      addedHeaders: (offset) => this.waits.headers(offset),
+      giveBack: (receipts, delayMs) =>
+        void this.#change((machine) => machine.settle(receipts, { kind: 'return', delayMs })),
       onSent: (grants) => (this.#machine.onSent(grants) ? host.wakeAfter(this.#machine.nextLockMs) : undefined),
     });
     const allowanceMs = linkAllowance(host.partition.replica.core.config);
@@ -167,6 +173,7 @@ export class LedSubscription implements Subscription {
     this.#reportWriter = new ReportWriter({ clock: host.clock, policy: () => this.policy }, stored);
     this.#reportReader = new ReportReader(host, stored);
     this.#machine.observe(this.#reportWriter);
+    this.waits = new LedWaits({ leader: host, stored, writer: this.#reportWriter, machine: this.#machine });
     this.prepared = new PreparedSettlements({
       notes: stored.notes,
       machine: this.#machine,
@@ -527,6 +534,7 @@ export class LedSubscription implements Subscription {
   turn(): number {
     this.prepared.turn();
     const machine = this.#machine;
+    const deadlineMs = this.waits.turn();
     machine.tick();
     const spaceMs = this.#checkSpace();
     this.flow.turn();
@@ -538,13 +546,13 @@ export class LedSubscription implements Subscription {
       (consumer, grants, loaded) => void this.#push(consumer, grants, loaded),
     );
     if (!awaitsBatch) this.#wasDrained = machine.state.count('ready') === 0;
-    return Math.min(this.flow.turn(), machine.nextTickMs(), spaceMs);
+    return Math.min(this.flow.turn(), machine.nextTickMs(), spaceMs, deadlineMs);
   }
 
   /** Results are payload. Refusing one would repeat its job, so the delivery waits instead. Returns when to check again. */
   #checkSpace(): number {
     const [machine, { replica }] = [this.#machine, this.partition];
-    const use = (this.policy.resultsMs ?? 0) > 0 ? 'copy' : 'decision';
+    const use = (this.policy.resultsMs ?? 0) > 0 || this.stored.reports.hasWaitsOrClaims ? 'copy' : 'decision';
     const waits = replica.refusal(use, SMALL_WRITE_BYTES) !== null;
     this.#changed ||= waits !== machine.waitsForSpace;
     machine.waitsForSpace = waits;
@@ -597,6 +605,7 @@ export class LedSubscription implements Subscription {
     this.#announcements.stop();
     this.#pipeline.close();
     this.#reportReader.close();
+    this.waits.close();
     this.stored.state.onReady = null;
     this.stored.state.onKeyed = null;
     this.#machine = this.#newMachine(SubscriptionState.inMemory(), this.policy);

@@ -177,6 +177,8 @@ export class PartitionState {
       for (const { state } of subscriptions) state.ready.loadYielded([decoder.number(), decoder.number()]);
     if (!decoder.done)
       loaded.scheduleOffsets = new Map(decoder.list(() => [decoder.text(), decoder.number()] as const));
+    if (!decoder.done)
+      for (const { state } of subscriptions) state.loadWaiting(loaded.pager, [decoder.number(), decoder.number()]);
     return decoder.done ? loaded : null;
   }
 
@@ -214,6 +216,8 @@ export class PartitionState {
       encoder.text(key);
       encoder.number(offset);
     }
+    if (states.some(({ waitingRoot: [id] }) => id !== 0))
+      for (const value of states.flatMap(({ waitingRoot }) => waitingRoot)) encoder.number(value);
     return { bytes: encoder.finish(), position, writes };
   }
 

@@ -3,11 +3,12 @@
  *
  * Errors and progress go when their message is finished. An outcome, which precedes that change, passes its expiry on to the
  * errors. Expiry is not logged: each replica removes expired rows at its own pace, and readers check the time.
+ * A wait goes with its message too. A claim holds the outcomes of its messages, and stays until it is removed.
  */
 import { Table } from '../index-store/index.ts';
 import type { Decoder, Encoder, Pager, Row, TableRoot } from '../index-store/index.ts';
 import type { ControlEntry } from './control-record.ts';
-import { FIRST_ERROR_SLOT, OUTCOME_SLOT, reportKey, SLOTS } from './report-record.ts';
+import { CLAIM_SLOT, FIRST_ERROR_SLOT, HOLDS, OUTCOME_SLOT, reportKey, SLOTS, WAIT_SLOT } from './report-record.ts';
 import type { Report } from './report-record.ts';
 
 export interface StoredReport extends Omit<Report, 'data'> {
@@ -19,12 +20,18 @@ export interface StoredReport extends Omit<Report, 'data'> {
 /** The first column of a row. */
 const OUTCOMES = 0;
 const ATTEMPTS = 1;
+const WAITS = 2;
+const CLAIMS = 3;
 const ROW_WIDTH = 6;
 /** An upper estimate of a report without its data. Counting it keeps repeated reports from looking like finished messages. */
 const REPORT_BYTES = 32;
 const EXPIRE_ROWS_MAX = 512;
 
-const kindOf = (key: number): number => (key % SLOTS === OUTCOME_SLOT ? OUTCOMES : ATTEMPTS);
+function kindOf(key: number): number {
+  const slot = key % SLOTS;
+  if (slot >= WAIT_SLOT) return slot === WAIT_SLOT ? WAITS : CLAIMS;
+  return slot === OUTCOME_SLOT ? OUTCOMES : ATTEMPTS;
+}
 
 function storedOf([, key = 0, span = 0, expiresAt = 0, location = 0, size = 0]: Row): StoredReport {
   const last = Math.floor(key / SLOTS);
@@ -34,11 +41,15 @@ function storedOf([, key = 0, span = 0, expiresAt = 0, location = 0, size = 0]: 
 export class ReportIndex {
   /** Called for each outcome that is added or repeated. */
   onOutcome: ((first: number, last: number) => void) | null = null;
+  /** Called for each wait that is added, repeated or removed, with the one that was there. */
+  onWait: ((replaced: StoredReport | null) => void) | null = null;
   readonly #rows: Table;
   /** Of (location, key) and (expiry, key). */
   readonly #byLocation: Table;
   readonly #byExpiry: Table;
   #bytes: number;
+  /** Null: not known. */
+  #hasWaitsOrClaims: boolean | null = null;
 
   /** `saved` reads what {@link save} wrote. */
   constructor(pager: Pager, saved?: Decoder) {
@@ -51,6 +62,10 @@ export class ReportIndex {
 
   get isEmpty(): boolean {
     return this.#bytes === 0;
+  }
+
+  get hasWaitsOrClaims(): boolean {
+    return (this.#hasWaitsOrClaims ??= this.#rows.seek(WAITS) !== null);
   }
 
   /** Of the log. */
@@ -95,12 +110,38 @@ export class ReportIndex {
   }
 
   /** The errors and progress of these messages. The index may be changed while iterating. */
-  *attempts(first: number, last = first): Generator<StoredReport> {
-    for (let row = this.#rows.seek(ATTEMPTS, reportKey(first, 0)); row !== null;) {
+  attempts(first: number, last = first): Generator<StoredReport> {
+    return this.#between(ATTEMPTS, first, last);
+  }
+
+  /** Those that contain one of these messages. */
+  claims(first: number, last = Infinity): Generator<StoredReport> {
+    return this.#between(CLAIMS, first, last);
+  }
+
+  claimOf(offset: number): StoredReport | null {
+    const [claim = null] = this.claims(offset, offset);
+    return claim;
+  }
+
+  /** The outcomes that are held without a claim. It visits every held report. */
+  unclaimedHolds(): readonly StoredReport[] {
+    const found: StoredReport[] = [];
+    for (let line = this.#byExpiry.seek(HOLDS.completed); line !== null;) {
+      const [expiresAt = 0, key = 0] = line;
+      const report = this.find(key);
+      if (report !== null && this.claimOf(report.last) === null) found.push(report);
+      line = this.#byExpiry.seek(expiresAt, key + 1);
+    }
+    return found;
+  }
+
+  *#between(kind: number, first: number, last: number): Generator<StoredReport> {
+    for (let row = this.#rows.seek(kind, reportKey(first, 0)); row?.[0] === kind;) {
       const report = storedOf(row);
-      if (report.last > last) return;
+      if (report.first > last) return;
       yield report;
-      row = this.#rows.seek(ATTEMPTS, reportKey(report.last, report.slot) + 1);
+      row = this.#rows.seek(kind, reportKey(report.last, report.slot) + 1);
     }
   }
 
@@ -144,7 +185,13 @@ export class ReportIndex {
   }
 
   #add({ first, last, slot, expiresAt, data }: Report, location: number): void {
+    if (slot === WAIT_SLOT) this.onWait?.(this.find(reportKey(last, slot)));
+    if (slot >= WAIT_SLOT && data.length === 0) {
+      if (slot === CLAIM_SLOT) this.#endHolds(first, last);
+      return this.#remove(reportKey(last, slot));
+    }
     this.#put({ first, last, slot, expiresAt, location, size: data.length + REPORT_BYTES });
+    if (slot >= WAIT_SLOT) this.#hasWaitsOrClaims = true;
     if (slot !== OUTCOME_SLOT) return;
     for (const each of this.attempts(first, last)) if (each.slot >= FIRST_ERROR_SLOT) this.#put({ ...each, expiresAt });
     this.onOutcome?.(first, last);
@@ -153,6 +200,17 @@ export class ReportIndex {
   #finish(first: number, last: number): void {
     for (const each of this.attempts(first, last))
       if (each.expiresAt === 0) this.#remove(reportKey(each.last, each.slot));
+    if (!this.hasWaitsOrClaims) return;
+    for (const wait of this.#between(WAITS, first, last)) {
+      this.onWait?.(wait);
+      this.#remove(reportKey(wait.last, wait.slot));
+    }
+  }
+
+  #endHolds(first: number, last: number): void {
+    for (const kind of [OUTCOMES, ATTEMPTS])
+      for (const each of this.#between(kind, first, last))
+        if (each.expiresAt >= HOLDS.completed) this.#put({ ...each, expiresAt: each.expiresAt % HOLDS.completed });
   }
 
   #put({ first, last, slot, expiresAt, location, size }: StoredReport): void {
@@ -171,5 +229,6 @@ export class ReportIndex {
     this.#byLocation.delete(report.location, key);
     if (report.expiresAt !== 0) this.#byExpiry.delete(report.expiresAt, key);
     this.#bytes -= report.size;
+    if (report.slot >= WAIT_SLOT) this.#hasWaitsOrClaims = null;
   }
 }

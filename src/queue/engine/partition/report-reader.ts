@@ -11,7 +11,8 @@ import type { MessageReader } from './message-reader.ts';
 import type { StoredSubscription } from './partition-state.ts';
 import { isPurged } from './purged-jobs.ts';
 import type { StoredReport } from './report-index.ts';
-import { decodeOutcome, PROGRESS_SLOT } from './report-record.ts';
+import { decodeOutcome, holdOf, PROGRESS_SLOT, reportKey, WAIT_SLOT } from './report-record.ts';
+import type { JobOutcome } from './report-record.ts';
 
 export interface ReportReaderHost {
   readonly partition: Partition;
@@ -81,17 +82,18 @@ export class ReportReader {
   }
 
   /** The index must reflect every change. The result may stop early at its size limit. Null if the log cannot be read. */
-  async read({ offsets, waitMs }: JobQuery): Promise<readonly JobStatus[] | null> {
+  async read({ offsets, waitMs, bytesMax = RESPONSE_BYTES_MAX }: JobQuery): Promise<readonly JobStatus[] | null> {
     const located = this.#guard(() => offsets.flatMap((offset) => this.#locate(offset, waitMs !== null) ?? []));
     if (located === null) return null;
     const statuses: JobStatus[] = [];
+    const decoded = new Map<Uint8Array, JobOutcome>();
     let bytes = 0;
     for (const each of located) {
-      const status = await this.#load(each);
+      const status = await this.#load(each, decoded);
       if (status === null) return null;
       statuses.push(status);
       bytes += each.attempts.reduce((sum, { size }) => sum + size, status.result?.length ?? 0);
-      if (bytes > RESPONSE_BYTES_MAX) break;
+      if (bytes > bytesMax) break;
     }
     return statuses;
   }
@@ -151,9 +153,9 @@ export class ReportReader {
     return report.expiresAt === 0 || report.expiresAt > this.#host.clock.wallNow();
   }
 
-  /** An outcome without an expiry is still needed. */
+  /** A parent still needs a held outcome. */
   #isPurged({ first, expiresAt }: StoredReport, state: FinishedState, finishedAt: number): boolean {
-    return expiresAt !== 0 && isPurged(this.#stored, state, first, finishedAt);
+    return holdOf(expiresAt) === null && isPurged(this.#stored, state, first, finishedAt);
   }
 
   #attempts(offset: number): readonly StoredReport[] {
@@ -168,10 +170,15 @@ export class ReportReader {
     const outcome = this.#isLive(found) ? found : null;
     const isKnown = run !== null || outcome !== null;
     return {
-      status: { offset, state, cause, attempts, ...NO_REPORTS },
+      status: { offset, state, cause, attempts, ...NO_REPORTS, ...(this.#isInTree(offset) && { isInTree: true }) },
       outcome,
       attempts: isKnown ? this.#attempts(offset) : [],
     };
+  }
+
+  #isInTree(offset: number): boolean {
+    const { reports } = this.#stored;
+    return reports.hasWaitsOrClaims && (reports.claimOf(offset) ?? reports.find(reportKey(offset, WAIT_SLOT))) !== null;
   }
 
   async #data(report: StoredReport): Promise<Uint8Array | null> {
@@ -188,14 +195,17 @@ export class ReportReader {
     return this.#closed ? null : boundedErrors(errors.sort((left, right) => left.attempt - right.attempt));
   }
 
-  async #load({ status, outcome, attempts }: Located): Promise<JobStatus | null> {
+  /** @param decoded an outcome has the results of many messages */
+  async #load({ status, outcome, attempts }: Located, decoded: Map<Uint8Array, JobOutcome>): Promise<JobStatus | null> {
     const stored = outcome ?? attempts.find(({ slot }) => slot === PROGRESS_SLOT);
     const data = stored === undefined ? undefined : await this.#data(stored);
     const errors =
       attempts.length === 0 ? [] : await this.#errors(attempts.filter(({ slot }) => slot !== PROGRESS_SLOT));
     if (data === null || errors === null) return null;
     if (outcome === null || data === undefined) return { ...status, errors, progress: data ?? null };
-    const { cause, attempts: count, time, results } = decodeOutcome(data);
+    const ending = decoded.get(data) ?? decodeOutcome(data);
+    decoded.set(data, ending);
+    const { cause, attempts: count, time, results } = ending;
     const state = finishedState(cause);
     if (this.#isPurged(outcome, state, time)) return status;
     const result = results[status.offset - outcome.first] ?? null;

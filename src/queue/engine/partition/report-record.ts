@@ -9,18 +9,29 @@ import type { Cause } from '../machine/index.ts';
 export const OUTCOME_SLOT = 0;
 export const PROGRESS_SLOT = 1;
 export const FIRST_ERROR_SLOT = 2;
+/** A parent's wait, and the claim on a batch of children (wait-record.ts). {@link REMOVED} as their data removes them. */
+export const WAIT_SLOT = 12;
+export const CLAIM_SLOT = 13;
 export const SLOTS = 16;
+export const REMOVED = Uint8Array.of();
+
+/** One of these is added to the expiry of a claimed message's outcome, until the claim is dropped. */
+export const HOLDS = { completed: 2 ** 48, failed: 2 ** 49 } as const;
+
+export function holdOf(expiresAt: number): keyof typeof HOLDS | null {
+  return expiresAt < HOLDS.completed ? null : expiresAt < HOLDS.failed ? 'completed' : 'failed';
+}
 
 export const errorSlot = (attempt: number): number => FIRST_ERROR_SLOT + (attempt % REPORT_LIMITS.errors);
 /** Identifies a report within its subscription. */
 export const reportKey = (last: number, slot: number): number => last * SLOTS + slot;
 
 export interface Report {
-  /** Only an outcome covers several messages. */
+  /** Only an outcome or a claim covers several messages. */
   readonly first: number;
   readonly last: number;
   readonly slot: number;
-  /** 0: it is kept while its message is unfinished. */
+  /** 0: it is kept while its message is unfinished, or a claim until it is dropped. */
   readonly expiresAt: number;
   /** An encoded {@link JobOutcome}, the progress as the worker sent it, or an error as JSON. */
   readonly data: Uint8Array;

@@ -1,9 +1,10 @@
 /**
  * Turns what happens to a subscription's messages into reports, at its leader: an error for each failed attempt, progress, and
- * an outcome for each finished message while results are kept. They are appended in the same record as the state changes.
+ * an outcome for each finished message while results are kept or a parent has a claim on it. They are appended in the same record as
+ * the state changes.
  */
 import type { Clock } from '../../../../storage/index.ts';
-import { DEFAULT_RESULTS_MS } from '../../../message/index.ts';
+import { DEFAULT_RESULTS_MS, droppedReport } from '../../../message/index.ts';
 import type { AttemptError, ErrorDetails } from '../../../message/index.ts';
 import type {
   Cause,
@@ -18,7 +19,7 @@ import type {
 } from '../machine/index.ts';
 import type { ControlEntry } from './control-record.ts';
 import type { StoredSubscription } from './partition-state.ts';
-import { encodeOutcome, errorSlot, OUTCOME_SLOT, PROGRESS_SLOT } from './report-record.ts';
+import { encodeOutcome, errorSlot, HOLDS, OUTCOME_SLOT, PROGRESS_SLOT, REMOVED, WAIT_SLOT } from './report-record.ts';
 import type { JobOutcome, Report } from './report-record.ts';
 
 /** Of one outcome with results, all of which is decoded to read one of them. */
@@ -29,6 +30,7 @@ const FAILURE_MS = 10_000;
 const UNWRITTEN_BYTES_MAX = 256 << 10;
 const REMEMBERED_CAUSES: readonly Cause[] = ['attempts', 'rejected', 'debounced'];
 const NO_RESULT = Uint8Array.of();
+const WITHHELD = droppedReport('its worker did not send it: upgrade the worker, or set keepResults on its queue');
 
 const unreported = (name: string, message: string): ErrorDetails => ({ name, message, stack: null, worker: null });
 const RELEASED = unreported('Released', 'the consumer gave the message back without an error');
@@ -50,6 +52,9 @@ export interface ReportWriterHost {
 }
 
 export class ReportWriter implements TransitionObserver {
+  /** `last` names the claim. */
+  onChildFinished: ((last: number, hasFailed: boolean) => void) | null = null;
+  hasUnwrittenWaits = false;
   readonly #host: ReportWriterHost;
   readonly #stored: StoredSubscription;
   #reports: Report[] = [];
@@ -83,6 +88,7 @@ export class ReportWriter implements TransitionObserver {
       if (kind === 'ack' || kind === 'release' || kind === 'retry') this.#reported.set(offset, report);
       else if (!(report instanceof Uint8Array))
         this.#addError(offset, this.#stored.state.at(offset)?.attempts ?? 0, report);
+      else if (kind === 'wait') this.#addWait(offset, report);
       else if (kind === 'renew')
         this.#add({ first: offset, last: offset, slot: PROGRESS_SLOT, expiresAt: 0, data: report });
     }
@@ -106,7 +112,42 @@ export class ReportWriter implements TransitionObserver {
     }
   }
 
+  /** The job starts at its first stage if it is kicked. */
+  onWaitFailed(offset: number, error: ErrorDetails): void {
+    this.#addError(offset, (this.#stored.state.at(offset)?.attempts ?? 0) + 1, error);
+    this.#add({ first: offset, last: offset, slot: WAIT_SLOT, expiresAt: 0, data: REMOVED });
+  }
+
   onFinishing({ first, last, cause }: Change): void {
+    const { reports } = this.#stored;
+    if (!reports.hasWaitsOrClaims) return this.#finish(first, last, cause);
+    let next = first;
+    for (const claim of reports.claims(first, last)) {
+      if (next < claim.first) this.#finish(next, claim.first - 1, cause);
+      // Dropping a claim ends the hold of whole outcomes.
+      if (next <= claim.first) this.#closeOutcome();
+      this.#finishChildren(Math.max(next, claim.first), Math.min(last, claim.last), cause);
+      this.onChildFinished?.(claim.last, cause !== 'acked');
+      next = claim.last + 1;
+    }
+    if (next <= last) this.#finish(next, last, cause);
+  }
+
+  #finishChildren(first: number, last: number, cause: Cause): void {
+    const keepMs = cause === 'acked' ? HOLDS.completed + this.#keepMs(0) : HOLDS.failed + this.#keepMs(FAILURE_MS);
+    for (const run of this.#stored.state.runs(first, last)) {
+      const ending = { cause: run.state === 'forwarding' ? run.cause : cause, attempts: run.attempts };
+      if (cause !== 'acked') this.#addOutcome(run.first, run.last, ending, keepMs, null);
+      else
+        for (let offset = run.first; offset <= run.last; offset += 1) {
+          const report = this.#reported.get(offset);
+          const missing = this.#isWithheld ? WITHHELD : NO_RESULT;
+          this.#addOutcome(offset, offset, ending, keepMs, report instanceof Uint8Array ? report : missing);
+        }
+    }
+  }
+
+  #finish(first: number, last: number, cause: Cause): void {
     if (this.#reported.size > 0 && cause === 'acked') return this.#addResults(first, last);
     if (this.#isWithheld) return;
     const mayHaveFailed = cause !== 'acked' && (this.#hasUnwrittenErrors || !this.#stored.reports.isEmpty);
@@ -134,6 +175,7 @@ export class ReportWriter implements TransitionObserver {
   onWritten(): void {
     this.#unwrittenBytes = 0;
     this.#hasUnwrittenErrors = false;
+    this.hasUnwrittenWaits = false;
   }
 
   #keepMs(unsetMs: number): number {
@@ -200,6 +242,11 @@ export class ReportWriter implements TransitionObserver {
     const data = Buffer.from(JSON.stringify(error));
     this.#add({ first: offset, last: offset, slot: errorSlot(attempt), expiresAt: 0, data });
     this.#hasUnwrittenErrors = true;
+  }
+
+  #addWait(offset: number, data: Uint8Array): void {
+    this.#add({ first: offset, last: offset, slot: WAIT_SLOT, expiresAt: 0, data });
+    this.hasUnwrittenWaits = true;
   }
 
   #add(report: Report): void {

@@ -57,7 +57,8 @@ function inspect(leader: QueueLeader, check: Check): { readonly result: Result<n
   if (use !== null) return final(use);
   const { counts, events } = subscription.stats();
   // As in RabbitMQ, unacknowledged messages do not count.
-  if (check.ifEmpty && counts.ready + counts.delayed + counts.buried + counts.uncommitted > 0) return final(NOT_EMPTY);
+  if (check.ifEmpty && counts.ready + counts.delayed + counts.buried + counts.uncommitted + counts.waiting > 0)
+    return final(NOT_EMPTY);
   if (counts.buried > 0 && events.refused > 0)
     return final(queueError('conflict', 'has dead letters that their target refused: kick or purge them'));
   if (leader.isForwarding(QUEUE_GROUP)) return { result: STILL_FORWARDING, isFinal: false };

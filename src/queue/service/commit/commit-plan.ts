@@ -9,6 +9,7 @@ import type { Publisher } from '../publisher.ts';
 import { queueError } from '../result.ts';
 import type { QueueError } from '../result.ts';
 import { engineSettlement } from '../settler.ts';
+import type { PlannedWait } from './planned-wait.ts';
 import type { GroupPosition, Participant } from './types.ts';
 
 const COPIES_MAX = 2_000_000;
@@ -42,8 +43,15 @@ export interface PlannedPart {
   readonly positions: GroupPosition[];
 }
 
+/** What the committer needs of one plan, or of several that share a transaction. */
+export interface Committable extends Pick<CommitPlan, 'parts' | 'bytes' | 'waits'> {
+  /** Every batch has its offset. */
+  onAppended?(): void;
+}
+
 export class CommitPlan {
   readonly parts: PlannedPart[] = [];
+  readonly waits: PlannedWait[] = [];
   /** Of the records whose sender has set none. */
   readonly time: number;
   bytes = 0;
@@ -104,6 +112,13 @@ export class CommitPlan {
     if (run?.settlement === settlement) run.receipts.push(receipt);
     else runs.push({ settlement, receipts: [receipt] });
     return null;
+  }
+
+  wait(wait: PlannedWait): void {
+    const { topicId, topic, partition } = wait.parent;
+    this.#part(topicId, topic, partition).settlements.set(QUEUE_GROUP, [wait.run]);
+    this.settlementBytes += wait.bytes;
+    this.waits.push(wait);
   }
 
   advance({ topicId, topic, index }: Participant, position: GroupPosition): void {

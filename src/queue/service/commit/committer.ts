@@ -20,10 +20,11 @@ import type { Router } from '../relay/router.ts';
 import { ok, queueError } from '../result.ts';
 import type { QueueError, Result } from '../result.ts';
 import { CommitPlan } from './commit-plan.ts';
-import type { PlannedPart } from './commit-plan.ts';
+import type { Committable, PlannedPart } from './commit-plan.ts';
 import { GroupCommit } from './group-commit.ts';
 import { defineCommitCalls } from './leader-commit.ts';
 import type { CommitCalls, TransactionRef } from './leader-commit.ts';
+import { bindWaits } from './planned-wait.ts';
 import { placeOf } from './shared-plan.ts';
 import type { SharedPlan } from './shared-plan.ts';
 import { aborted, unknownOutcome } from './types.ts';
@@ -108,6 +109,11 @@ export class Committer {
     return this.#options.transactions().positions.participantOf(group);
   }
 
+  /** How many parents a job has above it. */
+  depthOf(target: PartitionRef, offset: number): Promise<Result<number>> {
+    return this.#calls.depth(target, offset);
+  }
+
   /** @param mayOverfill see {@link PlannedPart} */
   plan(mayOverfill = false): CommitPlan {
     return new CommitPlan(this.#options.publisher, this.#options.router.context.clock.wallNow(), mayOverfill);
@@ -153,7 +159,9 @@ export class Committer {
   async #store(plan: CommitPlan, identity: CommitIdentity | undefined): Promise<Committed> {
     const [part, other] = plan.parts;
     if (part === undefined) return COMMITTED;
-    const isOneAppend = other === undefined && part.batches.length <= 1 && part.positions.length === 0;
+    // A wait names the offsets of its children, so it cannot be appended before them.
+    const batchesMax = plan.waits.length > 0 ? 0 : 1;
+    const isOneAppend = other === undefined && part.batches.length <= batchesMax && part.positions.length === 0;
     if (identity === undefined)
       return isOneAppend
         ? ((await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part))
@@ -277,10 +285,11 @@ export class Committer {
 
   /** Null: the coordinator has aborted it, it is shared and was refused, or it is tentative and a queue is full. */
   async #commitCoordinated(
-    { parts, bytes }: Pick<CommitPlan, 'parts' | 'bytes'>,
+    plan: Committable,
     identities: readonly CommitIdentity[] | undefined,
     mode: Mode,
   ): Promise<Committed | null> {
+    const { parts, bytes } = plan;
     const isShared = mode === 'shared';
     const { router, transactions } = this.#options;
     const participants = parts.map(({ participant }) => participant);
@@ -299,7 +308,9 @@ export class Committer {
       isRepeated: false,
       hasFailed: false,
     };
-    const error = await this.#prepare(parts, { transactionalId, producer }, attempt, mode);
+    const error = await (plan.waits.length > 0
+      ? this.#prepareWaits(plan, producer, attempt, mode)
+      : this.#prepare(parts, { transactionalId, producer }, attempt, mode));
     if (error === null) {
       const isCommitted = await open.value.end(true);
       if (isCommitted.kind === 'error') return unknownOutcome(isCommitted);
@@ -333,6 +344,24 @@ export class Committer {
     // Another attempt would write the records of topics twice, so these wait for room at once.
     attempt.transaction &&= { ...attempt.transaction, isTentative: false };
     return (await appendTo('subscriptions', true)) ?? appendTo(null, false);
+  }
+
+  /** All sends go to queues. Their offsets are needed for the waits and the claims. */
+  async #prepareWaits(
+    plan: Committable,
+    producer: CommitProducer,
+    attempt: Attempt,
+    mode: Mode,
+  ): Promise<QueueError | null> {
+    const error = await this.#appendAll(this.#sendsTo(plan.parts, 'queue'), producer, attempt, mode === 'ordered');
+    if (error !== null) return error;
+    plan.onAppended?.();
+    const claiming = bindWaits(plan.waits).map(async ({ target, claims }) => {
+      const result = await this.#calls.claim(target, { producerId: producer.id, claims }, attempt.timeoutMs);
+      if (result.kind === 'error') return result;
+      return result.value ? null : INTERRUPTED;
+    });
+    return firstError([...claiming, ...plan.parts.map((part) => this.#settle(part, attempt))]);
   }
 
   #sendsTo(parts: readonly PlannedPart[], kind: QueueMode | null): readonly PlannedPart[] {

@@ -1,7 +1,7 @@
 /** Merges small commits over the same partitions into one transaction, with one batch and one prepare record for each partition. */
 import { present } from '../../../../raft/index.ts';
 import type { SettleRun } from '../../engine/index.ts';
-import type { CommitPlan, PlannedBatch, PlannedPart } from './commit-plan.ts';
+import type { Committable, CommitPlan, PlannedBatch, PlannedPart } from './commit-plan.ts';
 import type { CommitIdentity, Participant } from './types.ts';
 
 const COMMITS_MAX = 128;
@@ -58,7 +58,7 @@ export class SharedPlan {
   }
 
   /** Call it once. The commits' own plans stay as they are, so each can still be committed alone. */
-  merge(): Pick<CommitPlan, 'parts' | 'bytes'> {
+  merge(): Committable {
     const parts = new Map<string, PlannedPart>();
     for (const part of this.commits.flatMap(({ plan }) => plan.parts)) {
       const place = placeOf(part.participant);
@@ -70,7 +70,8 @@ export class SharedPlan {
       for (const [group, runs] of part.settlements)
         merged.settlements.set(group, appendRuns(merged.settlements.get(group) ?? [], runs));
     }
-    return { parts: [...parts.values()], bytes: this.#size };
+    const waits = this.commits.flatMap(({ plan }) => plan.waits);
+    return { parts: [...parts.values()], bytes: this.#size, waits, onAppended: () => this.onCommitted() };
   }
 
   /** Gives each commit the offsets of its sends. */

@@ -1,4 +1,5 @@
 /** A queue transaction as callers see it, and what the queue service needs from the transaction coordinator. */
+import type { FailurePolicy } from '../../../message/index.ts';
 import type { CommitProducer } from '../../engine/index.ts';
 import type { NewMessage, Settlement, SourcedReceipt } from '../messages.ts';
 import type { QueueError, Result } from '../result.ts';
@@ -62,7 +63,17 @@ export interface GroupPosition {
   readonly metadata?: string;
 }
 
+export interface WaitRequest {
+  readonly stage: string;
+  /** Encoded like a result. */
+  readonly state: Uint8Array;
+  readonly onFailure: FailurePolicy;
+  readonly timeoutMs: number;
+}
+
 export interface QueueTransaction {
+  /** The sends are the children of the only job in `settlements`, which waits for them instead of being settled. */
+  readonly wait?: WaitRequest | undefined;
   readonly positions?: readonly GroupPosition[];
   readonly identity?: CommitIdentity | undefined;
   readonly sends: readonly (NewMessage & { readonly topic: string; readonly timestamp?: number })[];

@@ -10,7 +10,7 @@ import {
 import type { Decoded } from '../../../../kafka-wire/index.ts';
 import { partitionKey, REPORT_LIMITS } from '../../../../message/index.ts';
 import { aborted, queueError } from '../../../../queue/service/index.ts';
-import type { CommitIdentity, Consumer, QueueError, Settlement } from '../../../../queue/service/index.ts';
+import type { CommitIdentity, Consumer, QueueError, Settlement, WaitRequest } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler, RequestContext } from '../../server/index.ts';
 import { checkedReport } from './job-reports.ts';
@@ -26,6 +26,12 @@ const INT32_MAX = 2 ** 31 - 1;
 
 function identityOf({ session, sequence, attempt, isRepeat, producerId, coordinator }: Request): CommitIdentity {
   return { session, sequence, attempt, isRepeat, producerId: producerId === -1 ? null : producerId, coordinator };
+}
+
+function waitOf({ wait }: Request): WaitRequest | undefined {
+  if (wait === null) return undefined;
+  const { stage, state, continuesOnFailure, timeoutMs } = wait;
+  return { stage, state: keptCopy(state), onFailure: continuesOnFailure ? 'continue' : 'fail', timeoutMs };
 }
 
 function invalidIdentity({ session, sequence, attempt, producerId, coordinator }: Request): QueueError | null {
@@ -85,6 +91,7 @@ export function commitHandler(
             ...(timestamp !== -1 && { timestamp }),
           })),
           positions,
+          wait: waitOf(request),
           settlements: acks.map((ack) => ({
             consumer: consumerOf(ack, context),
             receipt: {

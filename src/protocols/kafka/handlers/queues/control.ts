@@ -18,7 +18,7 @@ function kick(state: 'buried' | 'delayed'): Action {
     operations.run('kick', sourceOf(request), { state, max: request.maxMessages });
 }
 
-const UNFINISHED = ['ready', 'delayed', 'buried', 'acquired'] as const;
+const UNFINISHED = ['ready', 'delayed', 'buried', 'waiting', 'acquired'] as const;
 
 const cancel: Action = async (operations, request, broker) => {
   const { topic, group, partition, offset } = request;

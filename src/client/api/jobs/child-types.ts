@@ -1,0 +1,59 @@
+/** The public types of `flotilla/client` for child jobs. */
+import type { Duration } from '../topics/topic-types.ts';
+import type { DedupeOptions } from './dedupe-types.ts';
+import type { Sender, SendOptions } from './queue-types.ts';
+import type { AttemptError } from './result-types.ts';
+
+export interface ChildJob {
+  /** A queue of the same client, or its name. */
+  readonly queue: Pick<Sender, 'name'> | string;
+  readonly value: unknown;
+  readonly options?: Omit<SendOptions, keyof DedupeOptions> | undefined;
+}
+
+export interface WaitOptions {
+  /** Bytes or a JSON value of at most 64 KiB, which becomes `job.state`. */
+  readonly state?: unknown;
+  /** `'fail'`, the default, dead-letters the job when a child fails. With `'continue'`, it gets every outcome. */
+  readonly onFailure?: 'fail' | 'continue' | undefined;
+  /** The job is dead-lettered if its children take longer. Default: 24 hours. */
+  readonly timeout?: Duration | undefined;
+}
+
+export interface ChildOutcome<Result = unknown> {
+  /** Its position in the list of `waitFor`. */
+  readonly index: number;
+  readonly id: string;
+  readonly state: 'completed' | 'failed';
+  /** Such as `acked`, `attempts`, `rejected`, `expired`, `deleted`, `purged` or `lost`. */
+  readonly cause: string;
+  readonly attempts: number;
+  /** Of the last ten attempts, oldest first. */
+  readonly errors: readonly AttemptError[];
+  /** What its handler returned. */
+  readonly result: Result | undefined;
+  /** Why `result` is missing, if the handler's value was too large or had no JSON form. */
+  readonly resultDropped: string | null;
+}
+
+/** Of a job's last wait. */
+export interface ChildCounts {
+  readonly total: number;
+  readonly unfinished: number;
+  readonly completed: number;
+  readonly failed: number;
+}
+
+export interface Parenting {
+  /** What the job's last `waitFor` named. Null before the first. */
+  readonly stage: string | null;
+  /** The `state` of that wait. */
+  readonly state: unknown;
+  /**
+   * Sends all children and suspends the job, or does neither. It uses no attempt. Once they have finished, the job is delivered again
+   * with this `stage`. Rejects with a `CommitError`; unless its outcome is unknown, the job then stays locked.
+   */
+  waitFor(stage: string, children: readonly ChildJob[], options?: WaitOptions): Promise<void>;
+  /** The outcomes of the last wait, in the order of sending. */
+  children<Result = unknown>(): AsyncIterable<ChildOutcome<Result>>;
+}

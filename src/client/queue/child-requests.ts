@@ -1,0 +1,49 @@
+/** Asks about the children and the parent of a job, with retries. */
+import type { AttemptError, FailurePolicy } from '../../message/index.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+import { queueOperation } from './queue-operation.ts';
+
+interface Place {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+export interface ListedChild {
+  readonly index: number;
+  readonly id: string;
+  /** `completed`, `failed`, or the state of an unfinished message. */
+  readonly state: string;
+  readonly cause: string;
+  readonly attempts: number;
+  readonly errors: readonly AttemptError[];
+  /** In base64. */
+  readonly result: string | null;
+}
+
+export interface TreeNode {
+  readonly parent: string | null;
+  /** Null unless the job has waited. */
+  readonly wait: {
+    readonly stage: string;
+    readonly onFailure: FailurePolicy;
+    /** Null once the wait is over. */
+    readonly deadline: number | null;
+    readonly queues: readonly string[];
+    /** Null if a leader of the children has not responded. */
+    readonly children: Readonly<Record<'total' | 'unfinished' | 'completed' | 'failed', number>> | null;
+  } | null;
+}
+
+/** One page, from the child with the index `from`. `token` names the wait; the default is the job's current one. */
+export function readChildren(
+  kafka: KafkaClient,
+  { topic, partition, offset }: Place,
+  page: { readonly token?: number; readonly from: number; readonly withResults: boolean },
+): Promise<{ readonly children: readonly ListedChild[]; readonly total: number }> {
+  return queueOperation(kafka, 'children', { topic }, { partition, offset, ...page });
+}
+
+export function readTreeNode(kafka: KafkaClient, { topic, partition, offset }: Place): Promise<TreeNode> {
+  return queueOperation(kafka, 'tree', { topic }, { partition, offset });
+}
