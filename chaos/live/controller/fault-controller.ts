@@ -67,11 +67,14 @@ const ACTIONS = { ...FAULT_ACTIONS, ...REQUEST_ACTIONS };
 const PARTITIONS_MAX = 10_000;
 const READ_BYTES_MAX = 64 << 20;
 const RECORD_OVERHEAD_BYTES = 64;
+/** An election is found by comparing two states. If they are further apart, its time is unknown, and it is not listed. */
+const WATCH_GAP_MS = 2000;
 
 export class FaultController {
   readonly #cluster: FaultyCluster;
   #load: Load | null = null;
   #isStartingLoad = false;
+  #watchedAt = -Infinity;
   /** The last term that was logged, by group. */
   readonly #terms = new Map<string, number>();
   readonly #queries: Readonly<Record<string, Query>> = {
@@ -145,6 +148,7 @@ export class FaultController {
     if (controller !== null) this.#noteElection('', controller.term, `node ${controller.node} is the controller`);
     for (const { topic, partition, term, leader } of leads)
       this.#noteElection(`${topic}-${partition}`, term, `node ${leader} leads partition ${partition} of the load`);
+    this.#watchedAt = performance.now();
     const partitions = Array.from({ length: LOAD_PARTITIONS }, (_, partition): LoadPartition => {
       const lead = leads.find((each) => each.partition === partition);
       const term = lead?.term ?? this.#terms.get(`${load?.topic}-${partition}`) ?? 0;
@@ -176,7 +180,7 @@ export class FaultController {
   #noteElection(group: string, term: number, text: string): void {
     if (term <= (this.#terms.get(group) ?? -1)) return;
     this.#terms.set(group, term);
-    this.#cluster.note('election', `${text} in term ${term}`);
+    if (performance.now() - this.#watchedAt < WATCH_GAP_MS) this.#cluster.note('election', `${text} in term ${term}`);
   }
 
   async #records(given: Parameters): Promise<{ readonly records: readonly EncodedRecord[] }> {

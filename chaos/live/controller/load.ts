@@ -17,6 +17,8 @@ export interface LoadCounts extends LedgerCounts {
   readonly failed: number;
   /** Why the consumer stopped following. */
   readonly error: string | null;
+  /** Of the last reading of the whole topic. Until it is `done`, records may be unread without being lost. */
+  readonly verification: 'none' | 'running' | 'done' | { readonly error: string };
 }
 
 export const LOAD_PARTITIONS = 3;
@@ -36,6 +38,8 @@ export class Load {
   #sent = 0;
   #failed = 0;
   #error: string | null = null;
+  #verification: LoadCounts['verification'] = 'none';
+  #stopping: Promise<void> | null = null;
 
   static async start(cluster: FaultyCluster, rate: number): Promise<Load> {
     const topic = `${LOAD_TOPIC_PREFIX}${Date.now().toString(36)}`;
@@ -67,11 +71,26 @@ export class Load {
 
   counts(): LoadCounts {
     const { running, topic } = this;
-    return { running, topic, sent: this.#sent, ...this.#ledger.counts(), failed: this.#failed, error: this.#error };
+    const outcome = { failed: this.#failed, error: this.#error, verification: this.#verification };
+    return { running, topic, sent: this.#sent, ...this.#ledger.counts(), ...outcome };
   }
 
   /** Rejects if the topic cannot be read now; it may be called again. */
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
+    this.#verification = 'running';
+    this.#stopping ??= this.#verify()
+      .then(
+        () => void (this.#verification = 'done'),
+        (error: Error) => {
+          this.#verification = { error: error.message };
+          throw error;
+        },
+      )
+      .finally(() => (this.#stopping = null));
+    return this.#stopping;
+  }
+
+  async #verify(): Promise<void> {
     this.#stopSending();
     const giveUp = setTimeout(() => this.close(), FLUSH_MS);
     await this.#producer.flush();
