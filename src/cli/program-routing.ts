@@ -93,6 +93,7 @@ function definitionCommands(definitions: Command, on: On): void {
     .option('--dry-run', 'only report what would change')
     .option('--users', "also import RabbitMQ's users and their permissions")
     .option('--parameters', "also import RabbitMQ's operator policies, limits and other parameters")
+    .option('--no-acls', 'leave out the ACLs')
     .option('--vhost <name>', 'the virtual host of items that name none');
   examples(imported, ['definitions import rabbitmq.json --dry-run']);
   on(imported, async (context, [file = ''], options) => (await commands()).importDefinitions(context, file, options));

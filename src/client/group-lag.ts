@@ -11,7 +11,7 @@ import { openBatches } from './open-batches.ts';
 import { storedCounts } from './partition-counts.ts';
 
 export interface PartitionLag extends TopicPartition {
-  /** The committed offset; null if the partition is assigned or new, or has only a stored start. */
+  /** The committed offset; null if there is none, or only a stored start. */
   readonly offset: number | null;
   /** The high watermark; null, like both lags, if the leader is unavailable. */
   readonly end: number | null;
@@ -134,7 +134,10 @@ async function backlogAges(
   return ages;
 }
 
-/** The lag of every partition that is assigned, has a commit or is beyond the group's stored count, sorted by topic and partition. */
+/**
+ * The lag of every partition that is assigned, has a commit or is beyond the group's stored count, sorted by topic and partition.
+ * The other partitions of these topics are listed unless they are known to be empty.
+ */
 export async function groupLag(
   client: KafkaClient,
   { group, members, protocolType }: Pick<GroupDescription, 'group' | 'members'> & { readonly protocolType?: string },
@@ -169,6 +172,9 @@ export async function groupLag(
   const { topics } = await client.refresh(topicsOf([...rows.values()]));
   for (const [topic, count] of storedCounts(commits))
     for (const { index } of topics.get(topic)?.partitions.slice(count) ?? []) update(topic, index, {});
+  const tracked = new Set(rows.values());
+  for (const topic of isShare ? [] : topicsOf([...tracked]))
+    for (const { index } of topics.get(topic)?.partitions ?? []) update(topic, index, {});
   const all = [...rows.values()];
   const [starts, ends] = await Promise.all([
     listOffsets(client, all, 'earliest', options),
@@ -196,7 +202,9 @@ export async function groupLag(
       else row.lagSeconds ??= age;
     }
   }
-  return all.sort((left, right) =>
-    left.topic === right.topic ? left.partition - right.partition : left.topic < right.topic ? -1 : 1,
-  );
+  return all
+    .filter((row) => tracked.has(row) || row.lag !== 0)
+    .sort((left, right) =>
+      left.topic === right.topic ? left.partition - right.partition : left.topic < right.topic ? -1 : 1,
+    );
 }

@@ -30,7 +30,7 @@ export interface NewMirror {
 
 export type MirrorState = 'running' | 'paused' | 'promoting' | 'promoted';
 
-/** What the metadata says of a mirror. It holds no credentials. */
+/** A mirror without its progress. It holds no credentials. */
 export interface MirrorSummary {
   readonly name: string;
   readonly state: MirrorState;
@@ -45,6 +45,8 @@ export interface MirrorSummary {
   /** Includes the failed ones. */
   readonly topicCount: number;
   readonly failedTopics: readonly { readonly topic: string; readonly error: string }[];
+  /** An error that is being retried, such as an unreachable source. */
+  readonly error: string | null;
 }
 
 export interface MirrorPartitionStatus {
@@ -75,8 +77,6 @@ export interface MirrorTopicStatus {
 export interface MirrorStatus extends MirrorSummary {
   /** In offsets, over the topics that have not failed. Null if that of any partition is unknown. */
   readonly lag: number | null;
-  /** An error of the whole mirror that is being retried, such as an unreachable source. */
-  readonly error: string | null;
   /** What a promotion is waiting for. */
   readonly waitingFor: string | null;
   /** When the commits of all groups were last copied, in milliseconds since 1970. Null: not since the controller changed. */

@@ -1,7 +1,8 @@
 /**
  * Lag of the groups that this node coordinates: high watermark minus committed offset, per group and topic.
+ * A partition without a commit counts from its log start.
  *
- * High watermarks come from local in-sync replicas, or else from one ListOffsets request per leader.
+ * Both offsets come from local in-sync replicas, or else from one ListOffsets request per leader.
  */
 import type { NodeId } from '../../raft/index.ts';
 import { Scheduler } from '../../storage/index.ts';
@@ -14,7 +15,7 @@ import type { Hosting } from '../partition/index.ts';
 import type { GroupCoordinator } from './groups/index.ts';
 
 const LIST_OFFSETS = kafkaMethod(API_TABLE.listOffsets.schema, 1, 1000);
-const LATEST = -1;
+const TIMESTAMPS = { highWatermark: -1, logStart: -2 };
 const ENTRIES_MAX = 1000;
 
 export interface TopicLag {
@@ -38,7 +39,8 @@ interface Commits {
   readonly offsets: Map<number, number>;
 }
 
-/** High watermarks by topic name and partition. */
+type Bound = keyof typeof TIMESTAMPS;
+/** Offsets by topic name and partition. */
 type Ends = Map<string, (number | undefined)[]>;
 
 export class ConsumerLag {
@@ -63,9 +65,13 @@ export class ConsumerLag {
 
   async #measure(hosting: Hosting): Promise<LagReport> {
     const commits = await this.#commits();
-    const ends = await this.#highWatermarks(new Set(commits.map(({ topic }) => topic)), hosting);
+    const partly = commits.filter(({ topic, offsets }) => offsets.size < topic.partitions.length);
+    const [starts, ends] = await Promise.all([
+      this.#offsets('logStart', new Set(partly.map(({ topic }) => topic)), hosting),
+      this.#offsets('highWatermark', new Set(commits.map(({ topic }) => topic)), hosting),
+    ]);
     const entries = commits
-      .flatMap((each) => lagOf(each, ends) ?? [])
+      .flatMap((each) => lagOf(each, starts, ends) ?? [])
       .sort((left, right) => right.sum - left.sum)
       .slice(0, ENTRIES_MAX);
     return { entries, omitted: commits.length - entries.length };
@@ -90,7 +96,7 @@ export class ConsumerLag {
     return all;
   }
 
-  async #highWatermarks(topics: ReadonlySet<Topic>, hosting: Hosting): Promise<Ends> {
+  async #offsets(bound: Bound, topics: ReadonlySet<Topic>, hosting: Hosting): Promise<Ends> {
     const ends: Ends = new Map();
     const remote = new Map<NodeId, Map<string, number[]>>();
     for (const { id, name, partitions } of topics) {
@@ -99,7 +105,7 @@ export class ConsumerLag {
       for (const [index, { leader, isr, replication }] of partitions.entries()) {
         const local = hosting.partition(id, index);
         const isCurrent = leader === this.#self || (replication === 'isr' && isr.includes(this.#self));
-        if (isCurrent && local?.failed === null) known[index] = local.highWatermark;
+        if (isCurrent && local?.failed === null) known[index] = local[bound];
         else if (leader !== null) {
           const wanted = remote.get(leader) ?? new Map<string, number[]>();
           const indexes = wanted.get(name) ?? [];
@@ -108,14 +114,19 @@ export class ConsumerLag {
         }
       }
     }
-    await Promise.all([...remote].map(([leader, wanted]) => this.#listOffsets(leader, wanted, ends)));
+    await Promise.all([...remote].map(([leader, wanted]) => this.#listOffsets(bound, leader, wanted, ends)));
     return ends;
   }
 
-  async #listOffsets(leader: NodeId, wanted: ReadonlyMap<string, readonly number[]>, ends: Ends): Promise<void> {
+  async #listOffsets(
+    bound: Bound,
+    leader: NodeId,
+    wanted: ReadonlyMap<string, readonly number[]>,
+    ends: Ends,
+  ): Promise<void> {
     const topics = [...wanted].map(([name, indexes]) => ({
       name,
-      partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: LATEST })),
+      partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: TIMESTAMPS[bound] })),
     }));
     const { value: response } = await this.#rpc.call(leader, LIST_OFFSETS, { replicaId: -1, topics });
     for (const { name, partitions } of response?.topics ?? []) {
@@ -126,12 +137,13 @@ export class ConsumerLag {
   }
 }
 
-function lagOf({ group, topic, offsets }: Commits, ends: Ends): TopicLag | null {
+function lagOf({ group, topic, offsets }: Commits, starts: Ends, ends: Ends): TopicLag | null {
   const known = ends.get(topic.name);
   let [sum, max] = [0, 0];
-  for (const [partition, offset] of offsets) {
+  for (const partition of topic.partitions.keys()) {
+    const offset = offsets.get(partition) ?? starts.get(topic.name)?.[partition];
     const highWatermark = known?.[partition];
-    if (highWatermark === undefined) return null;
+    if (offset === undefined || highWatermark === undefined) return null;
     // kafkajs commits only after a record, so it never passes a gap at the end.
     const end = endBeforeGaps(topic, partition, highWatermark);
     sum += Math.max(0, end - offset);

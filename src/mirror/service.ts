@@ -37,7 +37,7 @@ export interface MirrorResult<Value = never> {
 export interface MirrorRequests {
   set(request: Decoded<typeof API_TABLE.mirrorSet.schema.request>): Promise<MirrorResult>;
   control(name: string, action: MirrorAction): Promise<MirrorResult>;
-  list(): readonly MirrorSummary[];
+  list(): Promise<readonly MirrorSummary[]>;
   status(name: string): Promise<MirrorResult<MirrorStatus>>;
 }
 

@@ -5,6 +5,7 @@ export { checkConsumers, COPY_GROUP_PREFIX, describeCommitsAhead } from './consu
 export type { StuckLimits } from './consumer-checks.ts';
 export { deadLetterNotes, deadLetterQueuesAmong, originFilter } from './dead-letter-queues.ts';
 export type { Finding } from './finding.ts';
+export { stillForwarding } from './forwarding-wait.ts';
 export { InvalidInput } from './invalid-input.ts';
 export { readPlacement } from './placement.ts';
 export type { PlacedPartition, Placement, UnlistedPartition } from './placement.ts';
@@ -19,7 +20,8 @@ export { quotaValue } from './quota-value.ts';
 export { CLUSTER_REASONS, GROUP_REASONS, PARTITION_REASONS, RETURN_REASONS } from './reasons.ts';
 export { recordFromJson, recordJson } from './record-json.ts';
 export { scheduleJson } from './schedule-json.ts';
-export { planSeek } from './seek.ts';
+export { planOffsets, planSeek } from './seek.ts';
+export type { SoughtOffset } from './seek.ts';
 export { configValue, timeOrNull } from './typed-values.ts';
 export { FAILURE_SAMPLE, FAILURE_STATES, groupFailures } from './failures.ts';
 export type { SampledMessage } from './failures.ts';

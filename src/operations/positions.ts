@@ -7,7 +7,8 @@ import { timeOrNull } from './typed-values.ts';
 export type Position = ConsumerAssignment['from'];
 export type Isolation = 'committed' | 'uncommitted';
 
-export function positionOrNull(text: string, now: number): Position | null {
+export function positionOrNull(given: string, now: number): Position | null {
+  const text = given.trim();
   if (text === 'beginning' || text === 'earliest' || text === 'start') return 'earliest';
   if (text === 'end' || text === 'latest') return 'latest';
   if (/^\d{1,15}$/.test(text)) return { offset: Number(text) };

@@ -26,7 +26,8 @@ export function configValue(key: string, text: string): string {
 
 /* oxlint-disable no-restricted-globals -- Date only parses here; it never reads the clock. */
 /** Milliseconds since 1970 for an ISO 8601 time, `now`, `-2h` or `@milliseconds`; null for any other text. */
-export function timeOrNull(text: string, now: number): number | null {
+export function timeOrNull(given: string, now: number): number | null {
+  const text = given.trim();
   if (text === 'now') return Math.floor(now);
   if (/^@\d{1,15}$/.test(text)) return Number(text.slice(1));
   const ago = text.startsWith('-') ? durationOrNull(text.slice(1)) : null;

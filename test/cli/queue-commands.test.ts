@@ -133,6 +133,23 @@ it('names what is wrong', async () => {
   await expect(run(sendToQueue, 'q', 'x', { delay: '4000d' })).rejects.toThrow('flotilla-delay');
 });
 
+it('says that redriven messages wait for room', async () => {
+  await run(createQueue, 'small', { config: ['queue.max.length=1'] });
+  await run(sendToQueue, 'small', 'a', {});
+  await run(receiveFromQueue, 'small', { max: 1, settle: 'reject' });
+  await cluster.pass(2000);
+  await run(sendToQueue, 'small', 'b', {});
+  const { context, notes } = cannedContext({
+    format: 'jsonl',
+    views: {},
+    ports,
+    bootstrap: cluster.simulation.bootstrap(),
+    timeoutMs: 10_000,
+  });
+  await cluster.until(redriveDeadLetters(context, 'small.dlq', {}).finally(() => context.access.close()));
+  expect(notes).toEqual([expect.stringContaining('1 message is still in small.dlq')]);
+});
+
 it('shows dead letters, redrives them at the given rate, and traces a message', async () => {
   for (const key of 'abcd') await run(sendToQueue, 'q', key, { key });
   await run(receiveFromQueue, 'q', { max: 4, settle: 'reject' });

@@ -107,7 +107,12 @@ it('says what a promotion waits for when the source is gone, and forces it', asy
   const run = commands(rig);
   await rig.create();
   await rig.caughtUp();
+  expect(await rig.wait(rig.mirrors.list())).toMatchObject([{ error: null }]);
   rig.source.cluster.kill(1);
+  await rig.run(15_000);
+  expect(await rig.wait(rig.mirrors.list())).toMatchObject([
+    { state: 'running', error: expect.stringMatching(/^source/) },
+  ]);
   expect(await run(mirrorStatus, 'm', {})).toEqual({
     exitCode: EXIT.unhealthy,
     text: expect.stringMatching(/error +source: /),

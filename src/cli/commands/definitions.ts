@@ -17,6 +17,7 @@ interface ImportOptions {
   readonly dryRun?: boolean;
   readonly users?: boolean;
   readonly parameters?: boolean;
+  readonly acls?: boolean;
   readonly vhost?: string;
 }
 
@@ -59,7 +60,7 @@ const showImport = (context: CliContext, imported: Imported): Promise<void> =>
 export async function importDefinitions(
   context: CliContext,
   name: string,
-  { dryRun, users, parameters, vhost }: ImportOptions,
+  { dryRun, users, parameters, acls, vhost }: ImportOptions,
 ): Promise<number> {
   const file = await readTextFile(name, 'definitions file', FILE_BYTES_MAX);
   if ('problem' in file) throw new CliError(EXIT.data, file.problem);
@@ -67,7 +68,7 @@ export async function importDefinitions(
   try {
     const imported = (await context.access.api(
       'POST',
-      apiPath(['definitions'], { dryRun, users, parameters, vhost }),
+      apiPath(['definitions'], { dryRun, users, parameters, vhost, ...(acls === false && { acls: 'false' }) }),
       file.text,
     )) as Imported;
     await showImport(context, imported);

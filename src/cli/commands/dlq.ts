@@ -4,8 +4,15 @@ import type { PeekedMessage } from '../../client/index.ts';
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import { MESSAGE_BATCH_MAX, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import { errorSummary, readConsumerLetter, readDeadLetter } from '../../message/index.ts';
-import { deadLetterQueuesAmong, originFilter, queueLabel, queueNames } from '../../operations/index.ts';
+import {
+  deadLetterQueuesAmong,
+  originFilter,
+  queueLabel,
+  queueNames,
+  stillForwarding,
+} from '../../operations/index.ts';
 import type { QueueNames } from '../../operations/index.ts';
+import { attempt } from '../attempt.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -149,6 +156,19 @@ function labelsOf(queues: readonly Place[]): string {
   );
 }
 
+async function noteWaiting(context: CliContext, queue: Place): Promise<void> {
+  const { kafka } = context.access;
+  const waiting = await stillForwarding(kafka, async () => {
+    const described = await attempt(context, new QueueAdmin(kafka).describe(queue.name));
+    return described instanceof Error ? null : (described.subscriptions[0]?.forwarding ?? 0);
+  });
+  if (waiting === 0) return;
+  const what = waiting === null ? 'messages may be' : `${counted(waiting, 'message')} ${waiting === 1 ? 'is' : 'are'}`;
+  context.note(
+    printable(`flotilla: ${what} still in ${labelsOf([queue])}, waiting for room in the origin or for a leader`),
+  );
+}
+
 /** Resolves to an exit code if Ctrl-C stopped it. Running it again continues with what is left. */
 export async function redriveDeadLetters(
   context: CliContext,
@@ -204,6 +224,7 @@ export async function redriveDeadLetters(
     });
   }
   if (interrupted) return EXIT.interrupted;
+  for (const queue of redriven === 0 ? [] : queues) await noteWaiting(context, queue);
   const left = skipped > 0 && origin === null ? await peekStates(context, { topic: name }, {}) : [];
   if (left.some(({ headers }) => readConsumerLetter(headers) !== null)) context.note(CONSUMER_LETTERS);
 }

@@ -47,7 +47,9 @@ export async function describeGroup(
   const offsets = lags.filter(({ offset }) => offset !== null);
   const totalLag = lags.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
   const leader = described.leader ?? null;
-  const value = { ...described, leader, offsets, uncommitted: lags.filter(({ offset }) => offset === null), totalLag };
+  const uncommitted = lags.filter(({ offset }) => offset === null);
+  const isLagComplete = lags.every(({ lag }) => lag !== null);
+  const value = { ...described, leader, offsets, uncommitted, totalLag, isLagComplete };
   const unavailable = lags.filter(({ end }) => end === null).length;
   if (unavailable > 0)
     context.note(`flotilla: the lag of ${counted(unavailable, 'partition')} is unknown: no leader responded`);
@@ -60,7 +62,7 @@ export async function describeGroup(
     ['assignor', described.assignor],
     ['coordinator', described.coordinator],
     ['leader', leader],
-    ['total lag', totalLag],
+    ['total lag', isLagComplete ? totalLag : totalLag === 0 ? 'unknown' : `at least ${totalLag}`],
   ]);
   const members = described.members.map(({ member, clientId, host, assignment }) => [
     member,

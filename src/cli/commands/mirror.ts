@@ -145,6 +145,8 @@ export async function setMirror(
 
 export async function listMirrors(context: CliContext): Promise<void> {
   const mirrors = await listAll(context);
+  for (const { name, error } of mirrors)
+    if (error) context.note(printable(`flotilla: warning: mirror ${name} is retrying: ${error}`));
   const rows = mirrors.map(({ name, state, bootstrap, topicPattern, topicCount, failedTopics }) => [
     name,
     state,

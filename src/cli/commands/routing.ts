@@ -1,6 +1,8 @@
 /** `flotilla exchange`, `binding`, `vhost` and `policy`, through the HTTP API. Deleting what does not exist is an error here. */
+import type { Static } from '@sinclair/typebox';
 import { canonical } from '../../cluster/metadata/routing/index.ts';
 import type { Arguments } from '../../cluster/metadata/routing/index.ts';
+import type * as Schemas from '../../protocols/http/api/schemas/index.ts';
 import type { BindingInfo, ExchangeInfo, Policy } from '../../queue/routing/index.ts';
 import { parseJson } from '../admin-get.ts';
 import { apiPath } from '../admin-servers.ts';
@@ -79,6 +81,17 @@ function report(context: CliContext, text: string, value: object): Promise<void>
   return show(context, { value, table: () => printable(text) });
 }
 
+/** Posts a change, and reports it with `text` unless it was already so. */
+async function post(context: CliContext, path: string, body: object, text: string, more: object = {}): Promise<void> {
+  const {
+    changed,
+    note = text,
+    warning,
+  } = (await context.access.api('POST', path, JSON.stringify(body))) as Static<typeof Schemas.Changed>;
+  if (warning !== undefined) context.note(printable(`flotilla: warning: ${warning}`));
+  await report(context, note, { ...more, ...body, changed });
+}
+
 async function remove(
   context: CliContext,
   [kind, noun]: readonly ['vhosts' | 'exchanges' | 'policies', string],
@@ -97,8 +110,7 @@ export function listVhosts(context: CliContext): Promise<void> {
 }
 
 export async function createVhost(context: CliContext, name: string): Promise<void> {
-  await context.access.api('POST', apiPath(['vhosts']), JSON.stringify({ name }));
-  await report(context, `created vhost ${name}`, { name });
+  await post(context, apiPath(['vhosts']), { name }, `created vhost ${name}`);
 }
 
 export function deleteVhost(context: CliContext, name: string): Promise<void> {
@@ -135,8 +147,7 @@ interface ExchangeOptions extends InVhost {
 export async function createExchange(context: CliContext, name: string, options: ExchangeOptions): Promise<void> {
   const { vhost = '/', type, autoDelete = false, internal = false } = options;
   const exchange = { name, type, autoDelete, internal, arguments: readArguments(options.arg, '--arg') };
-  await context.access.api('POST', apiPath(['exchanges'], { vhost }), JSON.stringify(exchange));
-  await report(context, `created ${type} exchange ${name}`, { vhost, ...exchange });
+  await post(context, apiPath(['exchanges'], { vhost }), exchange, `created ${type} exchange ${name}`, { vhost });
 }
 
 export function deleteExchange(
@@ -188,12 +199,8 @@ export async function changeBinding(
     canonical(row.arguments) === canonical(binding.arguments);
   if (verb === 'delete' && !(await fetchAll(context, 'bindings', { vhost, source, destination })).some(isIt))
     throw new CliError(EXIT.data, `there is no ${text} and these arguments`, 'see `flotilla binding list`');
-  await context.access.api(
-    'POST',
-    apiPath(verb === 'create' ? ['bindings'] : ['bindings', 'delete'], { vhost }),
-    JSON.stringify(binding),
-  );
-  await report(context, `${verb}d the ${text}`, { vhost, ...binding });
+  const path = apiPath(verb === 'create' ? ['bindings'] : ['bindings', 'delete'], { vhost });
+  await post(context, path, binding, `${verb}d the ${text}`, { vhost });
 }
 
 export function listPolicies(context: CliContext, { vhost }: InVhost): Promise<void> {
@@ -211,8 +218,7 @@ export async function setPolicy(
   { vhost = '/', applyTo = 'all', priority = 0 }: InVhost & { readonly applyTo?: string; readonly priority?: number },
 ): Promise<void> {
   const policy = { name, pattern, applyTo, priority, definition: readArguments(keys, 'policy key') };
-  await context.access.api('POST', apiPath(['policies'], { vhost }), JSON.stringify(policy));
-  await report(context, `set policy ${name}`, { vhost, ...policy });
+  await post(context, apiPath(['policies'], { vhost }), policy, `set policy ${name}`, { vhost });
 }
 
 export function deletePolicy(context: CliContext, name: string, { vhost = '/' }: InVhost): Promise<void> {

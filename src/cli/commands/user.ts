@@ -1,7 +1,12 @@
 /** `flotilla user`: manages SCRAM credentials. The password is salted here and never sent to the cluster. */
 import { ClientError, refuseUnlessOk } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { SCRAM_ITERATIONS, SCRAM_MECHANISMS, SECURITY_NAME_MAX } from '../../cluster/metadata/index.ts';
+import {
+  SCRAM_ITERATIONS,
+  SCRAM_MECHANISMS,
+  SECURITY_NAME_MAX,
+  userNameWarning,
+} from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import type { AlterUserScramCredentialsRequest, DescribeUserScramCredentialsResponse } from '../../kafka-wire/index.ts';
 import { absolutePath, NodeCrypto, readPassword } from '../../platform/runtime/index.ts';
@@ -48,6 +53,8 @@ export async function userSet(
     deletions: [],
     upsertions: salted.map((each, at) => ({ ...each, name, mechanism: at + 1 })),
   });
+  const warning = action === 'create' ? userNameWarning(name) : null;
+  if (warning !== null) context.note(printable(`flotilla: warning: ${warning}`));
   const generated = passwordFile === undefined;
   await show(context, {
     value: { name, ...(generated && { password }) },

@@ -215,6 +215,7 @@ export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './co
 export type { LayeredConfigs } from './config-layers.ts';
 export { deadLetterSources, deadLetterTopicsOf, forwardingTargets, HeldNames } from './held-names.ts';
 export { CLUSTER_GAPS_MAX, GAP_OFFSETS_MAX, endBeforeGaps, gapsOf, PARTITION_GAPS_MAX } from './gaps.ts';
+export { unmatchedPrincipal, unmatchedUser, userNameWarning } from './principal-names.ts';
 export type { Gap } from './gaps.ts';
 export { isInRacks, preferredRacks, preferredReplicas } from './preferred-leaders.ts';
 export { PREFERRED_RACKS } from './rack-list.ts';

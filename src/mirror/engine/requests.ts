@@ -11,7 +11,7 @@ import { discover } from './discovery.ts';
 import { IGNORE_ADVICE } from './source-configs.ts';
 import { FIRST_CONTACT_TIMEOUTS, openSource, SettingsError, sourceError } from './source.ts';
 import type { Source } from './source.ts';
-import { statusOf, summaryOf } from './status.ts';
+import { listingOf, statusOf } from './status.ts';
 
 type SetRequest = Parameters<MirrorRequests['set']>[0];
 
@@ -40,7 +40,11 @@ export function mirrorRequests(host: MirrorHost): MirrorRequests {
     set: (request) => setMirror(host, request),
     control: (name, kind) => submit(host, name, { kind }),
     list: () =>
-      [...host.image().mirrors.values()].map(summaryOf).sort((left, right) => (left.name < right.name ? -1 : 1)),
+      Promise.all(
+        [...host.image().mirrors.values()]
+          .sort((left, right) => (left.name < right.name ? -1 : 1))
+          .map((mirror) => listingOf(host, mirror)),
+      ),
     status: async (name) => {
       const mirror = host.image().mirrors.get(name);
       return mirror === undefined ? notFound(name) : { ...OK, value: await statusOf(host, mirror) };

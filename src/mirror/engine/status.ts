@@ -18,7 +18,7 @@ import type { Source } from './source.ts';
 export const stateOf = (phase: MirrorPhase): MirrorState =>
   phase === 'running' || phase === 'paused' || phase === 'promoted' ? phase : 'promoting';
 
-export function summaryOf({ name, phase, settings, topics }: Mirror): MirrorSummary {
+function summaryOf({ name, phase, settings, topics }: Mirror): Omit<MirrorSummary, 'error'> {
   const { bootstrap, sourceClusterId, topicPattern, excludePattern, groupPattern, ignoreConfigs, sasl, tls } = settings;
   const transport = tls === null ? 'PLAINTEXT' : 'SSL';
   const failedTopics = [...topics.keys()].sort().flatMap((topic) => {
@@ -40,6 +40,15 @@ export function summaryOf({ name, phase, settings, topics }: Mirror): MirrorSumm
     topicCount: topics.size,
     failedTopics,
   };
+}
+
+/** Asks the nodes what they are retrying, but not the source. */
+export async function listingOf(host: MirrorHost, mirror: Mirror): Promise<MirrorSummary> {
+  const summary = summaryOf(mirror);
+  if (summary.state === 'paused' || summary.state === 'promoted') return { ...summary, error: null };
+  const { copies, supervisor } = await gatherProgress(host, mirror);
+  const stalled = [...copies.values()].find(({ error }) => error !== null);
+  return { ...summary, error: supervisor?.error ?? stalled?.error ?? null };
 }
 
 interface SourceView {

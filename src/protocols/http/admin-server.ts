@@ -15,7 +15,10 @@ import { foreignSite } from './site-check.ts';
 import type { SiteRules } from './site-check.ts';
 import { guardStaleResponse } from './stale-responses.ts';
 
-const TARGET_LENGTH_MAX = 2048;
+/** A query may hold a cursor over many partitions, so only the limit of the headers applies to it. */
+const PATH_LENGTH_MAX = 2048;
+/** Clients remove the segments `.` and `..` from a URL, even escaped, so these names are written `=.` and `=..`. */
+const DOT_NAME_MARK = /(?<=\/)=(?=\.\.?(\/|$))/g;
 
 interface Access {
   readonly security: Security;
@@ -54,7 +57,8 @@ export function siteRules({ listeners, adminAllowedHosts }: NodeConfig, port: No
 }
 
 function findRoute(table: RouteTable<Route>, { method, target }: HttpRequest): Match | HttpAnswer {
-  const segments = target.length > TARGET_LENGTH_MAX ? undefined : segmentsOf(target)?.filter((part) => part !== '');
+  const path = pathOf(target).replace(DOT_NAME_MARK, '');
+  const segments = path.length > PATH_LENGTH_MAX ? undefined : segmentsOf(path)?.filter((part) => part !== '');
   if (segments === undefined) return failure(400, 'bad path');
   const found = table.find(method, segments);
   if (found.route !== null) return { route: found.route, input: { param: found.param, query: queryOf(target) } };

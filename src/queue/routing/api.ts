@@ -219,6 +219,10 @@ export interface RoutedMessage extends Omit<NewMessage, 'partition' | 'transient
   readonly ttlMs?: number | undefined;
   /** `x-delay`. Only `x-delayed-message` exchanges use it. */
   readonly delayMs?: number | undefined;
+  /** Gets the result of each queue's copy, before `publish` resolves. The caller may lack the right to describe that queue. */
+  readonly onCopy?:
+    | ((queue: { readonly name: string; readonly topic: string }, result: RoutingResult<unknown>) => void)
+    | undefined;
 }
 
 /** What a queue's declaration means for its consumers. */

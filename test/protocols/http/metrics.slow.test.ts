@@ -42,6 +42,12 @@ it('reports the lag of a partition on another node, and omits it while that node
     expect(atLeader('request_duration_seconds_sum', { api: 'Produce' })[0]).toBeGreaterThan(0);
     expect(atLeader('consumer_lag_records')).toEqual([]);
     expect((await scrape(cluster, coordinator))('consumer_lag_records', { group: 'g', topic: 't' })).toEqual([3]);
+    await cluster.wait(
+      producer.send({ topic: 't', partition: (partition + 1) % 3, key: null, value: Buffer.from('x') }),
+    );
+    expect((await scrape(cluster, coordinator))('consumer_lag_records'), 'with a partition that has no commit').toEqual(
+      [4],
+    );
 
     cluster.kill(leader);
     const degraded = await scrape(cluster, coordinator);

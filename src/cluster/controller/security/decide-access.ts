@@ -11,6 +11,7 @@ import {
   SCRAM_ITERATIONS,
   SCRAM_MECHANISMS,
   SECURITY_NAME_MAX,
+  unmatchedPrincipal,
 } from '../../metadata/index.ts';
 import type { Acl, AclFilter, MetadataImage, ScramCredential, ScramMechanism } from '../../metadata/index.ts';
 import { credentialShape, permissionRemovals } from './decide-accounts.ts';
@@ -45,16 +46,21 @@ function aclFields(): Fields<Acl> {
 export const CREATE_ACLS: AdminEntry<CreateAcls, readonly ItemResult[]> = {
   sender: 'admin',
   fields: () => ({ acls: is.list(is.object(aclFields())) }),
-  decide: (image, command) => withinSecurityLimit(image, decideCreateAcls(image, command)),
+  decide: (image, command) => withinSecurityLimit(image, decideCreateAcls(image, command, true)),
 };
 
-export function decideCreateAcls(image: MetadataImage, command: CreateAcls): Decision<readonly ItemResult[]> {
+/** @param checksNames false for a restore, which keeps what the backup has */
+export function decideCreateAcls(
+  image: MetadataImage,
+  command: CreateAcls,
+  checksNames = false,
+): Decision<readonly ItemResult[]> {
   const { acls } = image.security;
   return decideItems(command.acls, (acl, records) => {
     const invalid = invalidAcl(acl);
     if (invalid !== null) return refused('invalid-request', invalid);
     if (acls.has(aclKey(acl))) return done(null);
-    const ineffective = invalidKeyAcl(acl);
+    const ineffective = invalidKeyAcl(acl) ?? (checksNames ? unmatchedPrincipal(image.security, acl.principal) : null);
     if (ineffective !== null) return refused('invalid-request', ineffective);
     if (acls.size + records.length >= SECURITY_ENTRIES_MAX)
       return refused('invalid-request', `the cluster has reached its limit of ${SECURITY_ENTRIES_MAX} ACLs`);

@@ -1,5 +1,5 @@
 /** Validates changes of client quotas and turns them into metadata records. */
-import { QUOTA_ENTITY_TYPES, QUOTA_NAMES, quotaKey, SECURITY_NAME_MAX } from '../../metadata/index.ts';
+import { QUOTA_ENTITY_TYPES, QUOTA_NAMES, quotaKey, SECURITY_NAME_MAX, unmatchedUser } from '../../metadata/index.ts';
 import type { MetadataImage, QuotaEntity } from '../../metadata/index.ts';
 import { decideItems, refused, SECURITY_ENTRIES_MAX } from '../commands/decide-items.ts';
 import type { Decision } from '../commands/decision.ts';
@@ -30,15 +30,24 @@ export const ALTER_QUOTAS: AdminEntry<AlterQuotas, readonly ItemResult[]> = {
     });
     return { entries: is.list(quotaChange), validateOnly: is.flag };
   },
-  decide: (image, command) => withinSecurityLimit(image, decideAlterQuotas(image, command)),
+  decide: (image, command) => withinSecurityLimit(image, decideAlterQuotas(image, command, true)),
 };
 
-export function decideAlterQuotas(image: MetadataImage, command: AlterQuotas): Decision<readonly ItemResult[]> {
+/** @param checksNames false for a restore, which keeps what the backup has */
+export function decideAlterQuotas(
+  image: MetadataImage,
+  command: AlterQuotas,
+  checksNames = false,
+): Decision<readonly ItemResult[]> {
   const { quotas } = image.security;
   const seen = new Set<string>();
   return decideItems(command.entries, (entry, records) => {
     const id = quotaKey(entry.entity);
-    const invalid = invalidEntity(entry.entity) ?? invalidValues(entry);
+    const user = checksNames && !quotas.has(id) ? entry.entity.find(({ type }) => type === 'user')?.name : null;
+    const invalid =
+      invalidEntity(entry.entity) ??
+      invalidValues(entry) ??
+      (user == null ? null : unmatchedUser(image.security, user));
     if (invalid !== null) return refused('invalid-request', invalid);
     if (seen.has(id)) return refused('invalid-request', `the request lists ${id} twice`);
     seen.add(id);

@@ -86,7 +86,7 @@ const targetsOf = (queue: NamedQueue): readonly string[] => [
   isStream(queue.arguments) ? 'streams' : isQuorum(queue.arguments) ? 'quorum_queues' : 'classic_queues',
 ];
 
-export function policyOfQueue(table: RoutingTable, queue: DeclaredQueue): Policy | null {
+export function policyOfQueue(table: RoutingTable, queue: NamedQueue): Policy | null {
   return table.vhosts.get(queue.vhost)?.find(queue.name, targetsOf(queue)) ?? null;
 }
 

@@ -1,4 +1,6 @@
 /** Calls a method on every registered node, this one included. */
+import type { MetadataImage } from '../../../cluster/metadata/index.ts';
+import { formatAddress } from '../../../platform/ports/index.ts';
 import type { Method } from '../../../replication/rpc/index.ts';
 import type { NodeServices } from '../../index.ts';
 
@@ -27,4 +29,19 @@ export async function gather<Request, Report>(
   });
   await Promise.all(asked);
   return { reports, missingNodes: brokers.map(({ node }) => node).filter((node) => !reports.has(node)) };
+}
+
+export interface SilentNode {
+  readonly node: number;
+  readonly machine: number;
+  /** Its admin address. */
+  readonly silentAt: string;
+}
+
+/** Those of the missing nodes that the metadata still counts as serving. */
+export function silentNodes({ brokers }: MetadataImage, missingNodes: readonly number[]): readonly SilentNode[] {
+  return [...brokers.values()]
+    .filter(({ node, fenced }) => !fenced && missingNodes.includes(node))
+    .map(({ node, machine = node, admin }) => ({ node, machine, silentAt: formatAddress(admin) }))
+    .sort((left, right) => left.node - right.node);
 }

@@ -66,6 +66,7 @@ function refusal(instance: string): string {
   const [kind, id] = instance.split(':');
   if (kind === 'topic' || kind === 'subscription') return `the ${kind} has been deleted or replaced since it was read`;
   if (kind === 'group') return 'the group has been deleted, replaced or moved to another coordinator since it was read';
+  if (kind === 'import') return 'the cluster has changed since the dry run; preview the import again';
   const noun = kind === 'vhost' ? 'virtual host' : kind;
   if (id === 'none') return `the ${noun} already exists`;
   return `the ${noun} has been changed, deleted or replaced since it was read`;

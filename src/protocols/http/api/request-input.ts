@@ -8,13 +8,34 @@ import { ApiError } from './api-error.ts';
 
 export const BODY_BYTES_MAX = 4 << 20;
 
-function describe({ type, path, message, schema }: ValueError, whole: string): string {
-  const field = path === '' ? whole : path.slice(1, 200).replaceAll('/', '.');
+/** The values that a schema allows, in words. */
+function expected(schema: TSchema): string {
+  const { type, minimum, maximum, minLength, maxLength, minItems, maxItems, maxProperties } = schema;
+  const range = (least: number | undefined, most: number | undefined, unit = ''): string => {
+    if (most === undefined || most >= Number.MAX_SAFE_INTEGER)
+      return least === undefined ? '' : ` of at least ${least}${unit}`;
+    return least === undefined ? ` of at most ${most}${unit}s` : ` of ${least} to ${most}${unit}s`;
+  };
+  if (schema['x-expected'] !== undefined) return schema['x-expected'];
+  if (schema['anyOf'] !== undefined) return schema['anyOf'].map(expected).join(' or ');
+  if ('const' in schema) return JSON.stringify(schema['const']);
+  if (type === 'integer' || type === 'number')
+    return `a ${type === 'integer' ? 'whole ' : ''}number${range(minimum, maximum).replace(/s$/, '')}`;
+  if (type === 'string') return `a text${range(minLength, maxLength, ' character')}`;
+  if (type === 'array') return `a list${range(minItems, maxItems, ' item')}`;
+  if (type === 'object') return `an object${range(undefined, maxProperties, ' field')}`;
+  return type === 'boolean' ? 'true or false' : String(type);
+}
+
+function describe({ type, path, schema, value }: ValueError, whole: string): string {
+  const dotted = path === '' ? whole : path.slice(1, 200).replaceAll('/', '.');
+  const field = dotted.replace(/^(.*)\.(\d+)$/, (_, list: string, at: string) => `item ${Number(at) + 1} of ${list}`);
   if (type === ValueErrorType.ObjectRequiredProperty) return `${field} is required`;
   if (type === ValueErrorType.ObjectAdditionalProperties)
     return `${field} is unknown; allowed: ${Object.keys(schema['properties'] ?? {}).join(', ') || 'none'}`;
-  if (type !== ValueErrorType.Union) return `${field}: ${message.toLowerCase()}`;
-  return `${field}: expected ${schema['x-expected'] ?? `${schema['anyOf'][0].type} or null`}`;
+  // Other text may be a password.
+  const given = value === '' ? ', but it is empty' : typeof value === 'number' ? `, not ${value}` : '';
+  return `${field}: expected ${expected(schema)}${given}`;
 }
 
 export function checked<Schema extends TSchema>(schema: Schema, value: unknown, whole: string): Static<Schema> {

@@ -33,7 +33,7 @@ import { WaitingPublishes } from './waiting-publishes.ts';
 import type { Resume, WaitingPorts } from './waiting-publishes.ts';
 
 type Sent = Promise<Result<unknown>>;
-type Payload = Pick<NewMessage, 'key' | 'value'>;
+type Payload = Pick<RoutedMessage, 'key' | 'value' | 'onCopy'>;
 
 /** Of the messages that wait for the table, or are on their way to temporary queues. */
 const BUFFER_BYTES = 64 << 20;
@@ -109,7 +109,8 @@ export class RoutedPublisher {
     const headers = withTtl(published, ttlMs);
     const [only] = targets;
     const { publisher } = this.#context.queues;
-    if (targets.length === 1 && holders.length === 0 && only?.temporary === null && only.deadLettersRefused !== true)
+    const isSingle = targets.length === 1 && holders.length === 0 && message.onCopy === undefined;
+    if (isSingle && only?.temporary === null && only.deadLettersRefused !== true)
       return publisher.publish(only.topic, { key, value, headers: withPriority(headers, priority, only) }, user);
     const held = holders.map((exchange) => this.#hold(this.#heldCopy(vhost, exchange, message, published), user));
     return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message, user)]);
@@ -193,7 +194,7 @@ export class RoutedPublisher {
 
   #send(
     { targets, headers: shared, priority }: Rerouted,
-    { key = null, value }: Payload,
+    { key = null, value, onCopy }: Payload,
     user: string | null,
     refusedEarlier?: Set<string>,
   ): Sent {
@@ -212,7 +213,7 @@ export class RoutedPublisher {
       const { temporary } = target;
       if (target.deadLettersRefused === true)
         sent.push(this.#sendOrDeadLetter(target, message, user, fanOut, (refused ??= new Set())));
-      else if (temporary === null) sent.push(this.#sendTo(target, message, user, fanOut));
+      else if (temporary === null || onCopy !== undefined) sent.push(this.#sendTo(target, message, user, fanOut));
       else {
         const { node, address } = temporary;
         const id = message === plain ? node : `${node} ${target.priorityMax} ${target.priorityDefault}`;
@@ -220,6 +221,8 @@ export class RoutedPublisher {
           parcels.set(id, { node, addresses: [address], message });
       }
     }
+    if (onCopy !== undefined)
+      for (const [at, target] of targets.entries()) void sent[at]?.then((result) => onCopy(target, result));
     for (const { node, addresses, message } of parcels.values())
       sent.push(this.#sender.send(node, addresses, message, user));
     return all(sent);

@@ -81,7 +81,7 @@ describe('records', () => {
       ['POST /topics/t/records', Buffer.alloc(2 << 20), 413, 'MESSAGE_TOO_LARGE'],
       ['POST /topics/t/records', Buffer.alloc(5 << 20), 413, 'the body exceeds'],
       ['POST /topics/none/records', { records: [good] }, 404, 'unknown topic'],
-      ['GET /topics/t/records?limit=0', undefined, 400, 'limit: expected integer to be greater'],
+      ['GET /topics/t/records?limit=0', undefined, 400, 'limit: expected a whole number of 1 to 1000, not 0'],
       ['GET /topics/t/records?from=soon', undefined, 400, 'from: "soon" is not'],
       ['GET /topics?__proto__=1', undefined, 400, '__proto__ is unknown'],
       ['PATCH /topics', undefined, 405, 'only GET, POST'],

@@ -9,10 +9,11 @@ import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { AclEntry, Acls, Done, input, Name, Page, Search } from '../schemas/index.ts';
+import { changeResult } from '../outcomes.ts';
+import { AclEntry, Acls, Changed, input, Name, Page, Search } from '../schemas/index.ts';
 import { APPLY_TIMEOUT_MS } from './topics.ts';
 
-const CHANGES = { method: 'POST', requires: onCluster('alter'), body: AclEntry, returns: Done } as const;
+const CHANGES = { method: 'POST', requires: onCluster('alter'), body: AclEntry, returns: Changed } as const;
 
 export function aclsOf({ node }: ApiCall): readonly Acl[] {
   return [...node.image().security.acls].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, acl]) => acl);
@@ -25,9 +26,8 @@ export async function createAcl(call: ApiCall, acl: Acl): Promise<void> {
   for (const { errorCode, errorMessage } of results) refuseUnlessOk(errorCode, 'add ACL', errorMessage);
 }
 
-async function applied({ node, body }: ApiCall<unknown, Acl>, exists: boolean): Promise<{ readonly ok: true }> {
+async function applied({ node, body }: ApiCall<unknown, Acl>, exists: boolean): Promise<void> {
   await node.untilApplied(({ security }) => security.acls.has(aclKey(body)) === exists, APPLY_TIMEOUT_MS);
-  return { ok: true };
 }
 
 const list = endpoint({
@@ -65,8 +65,10 @@ const add = endpoint({
         400,
         'name: this * would not act as a wildcard; use * alone and literal, or a prefix without *',
       );
+    const existed = call.node.image().security.acls.has(aclKey(call.body));
     await createAcl(call, call.body);
-    return applied(call, true);
+    await applied(call, true);
+    return changeResult(!existed, 'the ACL already exists');
   },
 });
 
@@ -78,7 +80,11 @@ const remove = endpoint({
     const filters = [encodeAclFilter(call.body)];
     const { filterResults } = await call.kafka().any(API_TABLE.deleteAcls.schema, { filters });
     for (const { errorCode, errorMessage } of filterResults) refuseUnlessOk(errorCode, 'remove ACL', errorMessage);
-    return applied(call, false);
+    await applied(call, false);
+    return changeResult(
+      filterResults.some(({ matchingAcls }) => matchingAcls.length > 0),
+      'there is no such ACL',
+    );
   },
 });
 

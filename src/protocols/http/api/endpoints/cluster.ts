@@ -26,7 +26,7 @@ import { formatAddress } from '../../../../platform/ports/index.ts';
 import { currentStatus } from '../../admin-routes.ts';
 import { liveLeader, stalenessOf } from '../../health-facts.ts';
 import { onCluster } from '../../route.ts';
-import { gather } from '../gather.ts';
+import { gather, silentNodes } from '../gather.ts';
 import { REPORTS } from '../../peer-methods.ts';
 import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
@@ -56,14 +56,18 @@ const cluster = endpoint({
   requires: onCluster('describe'),
   returns: Cluster,
   async handle({ view, node }) {
-    const { reports } = await gather(node, REPORTS.summary, null);
+    const { reports, missingNodes } = await gather(node, REPORTS.summary, null);
     const status = await currentStatus(view);
+    const silent = silentNodes(node.image(), missingNodes);
+    const silentMachines = new Set(silent.map(({ machine }) => machine)).size;
     const { clusterId, controller, metadataTerm, metadataEnd, topics, partitions } = status;
     const { verdict, reasons, health } = assessHealth({
       earlier: status,
       nodes: status.brokers.map(({ node: id, leaders }) => {
         const { refusedSends, waitingForSpace, integrity, failure } = reports.get(id) ?? {};
-        return { node: id, leaders, refusedSends, waitingForSpace, damage: integrity?.problems, writeFailure: failure };
+        const silentAt = silent.find((each) => each.node === id)?.silentAt;
+        const damage = integrity?.problems;
+        return { node: id, leaders, silentAt, refusedSends, waitingForSpace, damage, writeFailure: failure };
       }),
     });
     const nodes = status.brokers.map(
@@ -91,7 +95,7 @@ const cluster = endpoint({
       featureLevel: node.image().featureLevel,
       reasons: [...reasons],
       health,
-      toleratedFailures: status.membership.toleratedFailures,
+      toleratedFailures: Math.max(0, status.membership.toleratedFailures - silentMachines),
       underReplicated: status.underReplicated.count,
       leaderless: status.leaderless.count,
       reassignments: countReassignments(node.image()),
@@ -269,9 +273,17 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
     node: id,
   }));
   const status = await currentStatus(view);
-  const all = [checkHealth(status), checkFeatureLevel(status), ...checkClocks(offsets), ...silent, ...consumers];
+  const { verdict, reasons } = assessHealth({ earlier: status, nodes: silentNodes(node.image(), missingNodes) });
+  const all = [
+    checkHealth({ ...status, verdict, reasons }),
+    checkFeatureLevel(status),
+    ...checkClocks(offsets),
+    ...silent,
+    ...consumers,
+  ];
   const sorted = bySeverity([...all, ...queues, ...imports, ...[...reports.values()].flat()]);
   return {
+    time: clock.wallNow(),
     findings: ['error', 'warning', 'ok'].flatMap((wanted) => sorted.filter(({ severity }) => severity === wanted)),
     missingNodes: [...missingNodes],
   };

@@ -13,6 +13,7 @@ import {
   QUEUE_MODE,
   topicReplicationFactor,
   TRANSIENT,
+  unmatchedPrincipal,
 } from '../../../../cluster/metadata/index.ts';
 import type { Acl } from '../../../../cluster/metadata/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
@@ -21,10 +22,11 @@ import { onCluster } from '../../route.ts';
 import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
+import { derivedInstance } from '../instances.ts';
 import { Definitions, Imported, input } from '../schemas/index.ts';
 import { aclsOf, createAcl } from './acls.ts';
 import { mapFew } from './groups.ts';
-import { demand } from './import-step.ts';
+import { demand, skipped } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
 import { splitLayers, withOverrides } from './layer-definitions.ts';
 import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-definitions.ts';
@@ -36,7 +38,10 @@ import { userStages } from './user-definitions.ts';
 
 type File = Static<typeof Definitions>;
 type TopicItem = NonNullable<File['topics']>[number];
-type ImportCall = ApiCall<Readonly<Record<'dryRun' | 'users' | 'parameters', boolean> & { vhost?: string }>, File>;
+type ImportCall = ApiCall<
+  Readonly<Record<'dryRun' | 'users' | 'parameters', boolean> & { vhost?: string; acls?: boolean }>,
+  File
+>;
 
 function failureOf(work: Promise<unknown>): Promise<string | null> {
   return orClientError(work.then(() => null)).then((error) => error?.message ?? null);
@@ -180,12 +185,18 @@ function layeredTopicStep(call: ApiCall, item: TopicItem): Step {
   return withOverrides(call, topicStep(call, { ...item, configs: declared }), name, overrides);
 }
 
-function aclStep(call: ApiCall, acl: Acl): Step {
+function aclStep(call: ImportCall, acl: Acl): Step {
   const step = { kind: 'acl', name: describeAcl(acl), changes: [], error: null } satisfies Partial<Step>;
   if (call.node.image().security.acls.has(aclKey(acl))) return { ...step, action: 'unchanged' };
+  if (call.query.acls === false) return skipped('acl', step.name, 'ACLs were left out');
+  // One that names a user stays an error, because that user may be created later.
+  const unmatched = /^User:./.test(acl.principal)
+    ? null
+    : unmatchedPrincipal(call.node.image().security, acl.principal);
+  if (unmatched !== null && invalidAcl(acl) === null) return skipped('acl', step.name, unmatched);
   const error = call.node.security.authorizer.enabled
     ? (invalidAcl(acl) ?? invalidKeyAcl(acl))
-    : 'this cluster runs without authorizer=true';
+    : 'this cluster runs without authorizer=true; set it, or import without ACLs';
   return { ...step, action: 'create', error, apply: () => failureOf(createAcl(call, acl)) };
 }
 
@@ -236,16 +247,24 @@ function hasRouting(file: File): boolean {
   return ROUTING_SECTIONS.some((section) => file[section] !== undefined);
 }
 
+function planInstance(call: ImportCall, stages: readonly (readonly Step[])[]): string {
+  return derivedInstance(
+    call,
+    'import',
+    stages.flat().map(({ kind, name, action, changes }) => [kind, name, action, changes]),
+  );
+}
+
 /** Throws 409, with the results as its details, if an item fails. */
 export async function importDefinitions(call: ImportCall): Promise<Static<typeof Imported>> {
   const { dryRun, users } = call.query;
   const stages = await plan(call);
   // Half a topology would route messages to the wrong place, and a permission without its topic permission would be too wide.
-  if ((hasRouting(call.body) || users) && !dryRun)
-    refuseFailures(await run(stages, true), true, 'cannot be imported; nothing was changed');
+  const allOrNothing = hasRouting(call.body) || users;
+  if (allOrNothing && !dryRun) refuseFailures(await run(stages, true), true, 'cannot be imported; nothing was changed');
   const results = await run(stages, dryRun);
   if (!dryRun) refuseFailures(results, false, 'failed; the others were applied');
-  return { dryRun, results };
+  return { dryRun, results, ...(dryRun && { instance: planInstance(call, stages), allOrNothing }) };
 }
 
 const importAll = endpoint({
@@ -264,10 +283,12 @@ const importAll = endpoint({
       default: false,
       description: "Also import RabbitMQ's operator policies, limits, metadata of virtual hosts and global parameters.",
     }),
+    acls: Type.Boolean({ default: true, description: 'False: skip the ACLs.' }),
     vhost: Type.Optional(Type.String({ description: 'The virtual host of items that name none.' })),
   }),
   body: Definitions,
   returns: Imported,
+  instance: async (call) => planInstance(call, await plan(call)),
   handle(call) {
     const { body } = call;
     if (body.version === undefined && !hasRouting(body) && (body.users ?? body.permissions) === undefined)

@@ -3,10 +3,12 @@ import { Type } from '@sinclair/typebox';
 import { findExchange } from '../../../../cluster/metadata/routing/index.ts';
 import { HEADERS, textHeader } from '../../../../message/index.ts';
 import { recordFromJson } from '../../../../operations/index.ts';
+import type { RoutedMessage } from '../../../../queue/routing/index.ts';
 import { ok } from '../../../../queue/service/index.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
+import type { ApiCall } from '../endpoint.ts';
 import { QUEUE_STATUS, queuesOf, valueOf } from '../queue-calls.ts';
 import { inSession } from '../routing-calls.ts';
 import { Duration, input, NewRoutedMessages, Routed, Vhost } from '../schemas/index.ts';
@@ -15,6 +17,33 @@ import { parseEach, rawRecord } from './records.ts';
 
 /** A path cannot hold its real name, which is empty. */
 const DEFAULT_EXCHANGE = 'amq.default';
+const QUEUES_NAMED_MAX = 10;
+
+/** The queues that stored or refused one message. */
+class Copies {
+  readonly received: { count: number; readonly queues: string[] } = { count: 0, queues: [] };
+  readonly refused: Copies['received'] = { count: 0, queues: [] };
+
+  observer({ allows }: ApiCall): NonNullable<RoutedMessage['onCopy']> {
+    return ({ name, topic }, result) => {
+      if (result.kind === 'error' && result.code === 'not-found') return;
+      const side = result.kind === 'ok' ? this.received : this.refused;
+      side.count += 1;
+      if (side.queues.length < QUEUES_NAMED_MAX && allows('describe', 'topic', topic)) side.queues.push(name);
+    };
+  }
+
+  explain(refusal: string): string {
+    const text = ({ count, queues }: Copies['received']): string => {
+      const others = count - queues.length;
+      const rest = `${others} ${queues.length === 0 ? '' : 'more '}${others === 1 ? 'queue' : 'queues'}`;
+      return [queues.toSorted().join(', '), others === 0 ? '' : rest].filter(Boolean).join(' and ');
+    };
+    if (this.refused.count === 0) return refusal;
+    const received = `; ${text(this.received)} received it, and would get a duplicate if it is sent again`;
+    return `${text(this.refused)} refused the message: ${refusal}${this.received.count === 0 ? '' : received}`;
+  }
+}
 
 export const EXCHANGE_PUBLISH = endpoint({
   method: 'POST',
@@ -47,15 +76,21 @@ export const EXCHANGE_PUBLISH = endpoint({
       .flatMap((message) => [message, ...message.headers])
       .reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0);
     await queuesOf(call, ['producer_byte_rate', bytes]);
+    const copies = messages.map(() => new Copies());
     const outcomes = valueOf(
       await inSession(call, vhost, async (session) =>
-        ok(await Promise.all(messages.map((each) => session.publish(each)))),
+        ok(
+          await Promise.all(
+            messages.map((each, at) => session.publish({ ...each, onCopy: copies[at]?.observer(call) })),
+          ),
+        ),
       ),
     );
     if (call.request.connection !== undefined) call.request.connection.published += messages.length;
     const results = outcomes.map((each) => (each.kind === 'ok' ? each.value : each.code));
     const failed = outcomes.find((each) => each.kind === 'error');
-    if (failed !== undefined) throw new ApiError(QUEUE_STATUS[failed.code], failed.message, { results });
-    return { results };
+    if (failed === undefined) return { results };
+    const message = copies[outcomes.indexOf(failed)]?.explain(failed.message) ?? failed.message;
+    throw new ApiError(QUEUE_STATUS[failed.code], message, { results, copies });
   },
 });

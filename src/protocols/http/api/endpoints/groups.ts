@@ -1,12 +1,14 @@
 /** Endpoints for consumer groups: lag, members, rebalances, offset resets and deletion. */
 import { Type } from '@sinclair/typebox';
-import { ClientError, GroupAdmin, groupLag, refuseUnlessOk } from '../../../../client/index.ts';
-import type { KafkaClient, PartitionLag } from '../../../../client/index.ts';
-import { endBeforeGaps } from '../../../../cluster/metadata/index.ts';
+import type { Static } from '@sinclair/typebox';
+import { ClientError, GroupAdmin, groupLag, partitionName, refuseUnlessOk } from '../../../../client/index.ts';
+import type { CommittedOffset, KafkaClient, PartitionLag } from '../../../../client/index.ts';
+import { endBeforeGaps, gapsOf } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
-import { GROUP_REASONS, planSeek } from '../../../../operations/index.ts';
+import { GROUP_REASONS, planOffsets, planSeek } from '../../../../operations/index.ts';
+import type { SoughtOffset } from '../../../../operations/index.ts';
 import type { Operation } from '../../../../security/index.ts';
 import type { Permission } from '../../route.ts';
 import { gather } from '../gather.ts';
@@ -15,6 +17,8 @@ import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint, matchRank, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { groupInstance } from '../instances.ts';
+import { caveatIf, caveats } from '../outcomes.ts';
+import type { Caveat } from '../outcomes.ts';
 import { namesOf } from '../queue-calls.ts';
 import { Done, Group, Groups, input, Name, oneOf, Page, Rebalances, Search, Seek, Sought } from '../schemas/index.ts';
 import { parsePosition, selectPartitions } from './records.ts';
@@ -29,6 +33,19 @@ function onGroup(operation: Operation): Permission {
 
 function totalLag(lags: readonly PartitionLag[]): number {
   return lags.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
+}
+
+function lagCaveat({ topicsByName }: MetadataImage, lags: readonly PartitionLag[]): Caveat | undefined {
+  const unknown = lags.filter(({ lag }) => lag === null).length;
+  const uncommitted = lags.filter(({ offset, lag }) => offset === null && lag !== 0).length;
+  const missesRecords = ({ topic, partition, offset }: PartitionLag): boolean =>
+    gapsOf(topicsByName.get(topic), partition).some(({ end }) => end > (offset ?? 0));
+  const of = `of ${lags.length} partitions`;
+  return (
+    caveatIf(unknown > 0, 'incomplete', `no leader responded for ${unknown} ${of}`) ??
+    caveatIf(lags.some(missesRecords), 'loss', 'an accepted loss removed records that the group had not read') ??
+    caveatIf(uncommitted > 0, 'upper-bound', `no commit for ${uncommitted} ${of}, which count from their beginning`)
+  );
 }
 
 function withNames<Row extends { readonly topic: string }>(call: ApiCall, rows: readonly Row[]) {
@@ -80,12 +97,7 @@ async function readersOf<Row extends { readonly group: string }>(
   });
 }
 
-async function progressOf(
-  kafka: KafkaClient,
-  { topicsByName }: MetadataImage,
-  group: string,
-  only: string | undefined,
-) {
+async function progressOf(kafka: KafkaClient, image: MetadataImage, group: string, only: string | undefined) {
   const described = await new GroupAdmin(kafka).describe(group);
   const lags = (await groupLag(kafka, described, { seconds: false }))
     .filter(({ topic }) => topic === (only ?? topic))
@@ -95,15 +107,16 @@ async function progressOf(
         lag !== null &&
         offset !== null &&
         end !== null &&
-        offset >= endBeforeGaps(topicsByName.get(topic) ?? {}, partition, end);
+        offset >= endBeforeGaps(image.topicsByName.get(topic) ?? {}, partition, end);
       return isAtGap ? { ...row, lag: 0 } : row;
     });
-  const unknown = lags.filter(({ lag }) => lag === null).length;
+  const caveat = lagCaveat(image, lags);
   return {
     members: described.members.length,
     topics: [...new Set(lags.map(({ topic }) => topic))],
     lag: totalLag(lags),
-    error: unknown === 0 ? null : `no leader responded for ${unknown} of ${lags.length} partitions`,
+    error: caveat?.kind === 'incomplete' ? caveat.reason : null,
+    caveats: caveats({ lag: caveat }),
   };
 }
 
@@ -147,11 +160,14 @@ const list = endpoint({
       .sort((left, right) => rank(left.group) - rank(right.group) || (left.group < right.group ? -1 : 1));
     const all = only === undefined ? named : await readersOf(call, named, only);
     const groups = await mapFew(pageOf(all, call.query), async (row) => {
-      const unknown = { ...row, members: null, topics: [], lag: null };
-      if (!call.query.lag) return { ...unknown, error: null };
-      if (call.request.isGone?.() === true) return { ...unknown, error: 'the client has gone' };
+      const unknown = (error: string | null) => ({
+        ...{ ...row, members: null, topics: [], lag: null, error },
+        caveats: caveats({ lag: caveatIf(error !== null, 'incomplete', error ?? '') }),
+      });
+      if (!call.query.lag) return unknown(null);
+      if (call.request.isGone?.() === true) return unknown('the client has gone');
       const progress = await orClientError(progressOf(kafka, call.node.image(), row.group, only));
-      return progress instanceof ClientError ? { ...unknown, error: progress.message } : { ...row, ...progress };
+      return progress instanceof ClientError ? unknown(progress.message) : { ...row, ...progress };
     });
     return {
       total: all.length,
@@ -182,6 +198,7 @@ const describe = endpoint({
       coordinator,
       members: members.map((each) => ({ ...each, assignment: withNames(call, each.assignment) })),
       lag: totalLag(partitions),
+      caveats: caveats({ lag: lagCaveat(call.node.image(), partitions) }),
       partitions: withNames(call, partitions),
     };
   },
@@ -211,6 +228,44 @@ function describableTopic({ node, allows }: ApiCall, name: string): Topic {
   return topic;
 }
 
+type SeekCall = ApiCall<unknown, Static<typeof Seek>>;
+
+/** Refuses the request unless each offset can be committed as it is given, over the commit that it names. */
+async function givenOffsets(
+  call: SeekCall,
+  given: NonNullable<SeekCall['body']['offsets']>,
+  commits: readonly CommittedOffset[],
+): Promise<readonly SoughtOffset[]> {
+  if (call.body.topic !== undefined || call.body.partitions !== undefined)
+    throw new ApiError(400, 'topic and partitions do not apply to offsets; leave them out');
+  if (new Set(given.map(partitionName)).size < given.length)
+    throw new ApiError(400, 'offsets: a partition is listed twice');
+  for (const { topic, partition } of given) selectPartitions(describableTopic(call, topic), [partition]);
+  const planned = await planOffsets(seekContext(call), given, commits);
+  for (const [at, each] of planned.entries()) {
+    const { offset, previous = each.previous } = given[at] ?? each;
+    const refuse = (why: string): ApiError => new ApiError(409, `nothing was changed: ${why}; preview the reset again`);
+    if (each.clamped) throw refuse(`offset ${offset} is outside the log of ${partitionName(each)}`);
+    if (previous !== each.previous && offset !== each.previous)
+      throw refuse(`the commit of ${partitionName(each)} is ${each.previous ?? 'gone'}, not ${previous ?? 'missing'}`);
+  }
+  return planned;
+}
+
+const seekContext = (call: SeekCall) => ({ access: { kafka: call.kafka(), leaderTimeoutMs: 2500 } });
+
+async function soughtOffsets(call: SeekCall, groups: GroupAdmin): Promise<readonly SoughtOffset[]> {
+  const { to, shift, topic, partitions, offsets } = call.body;
+  if ([to, shift, offsets].filter((each) => each !== undefined).length !== 1)
+    throw new ApiError(400, 'specify either to or shift, or else offsets');
+  const target = to === undefined ? { shift: shift ?? 0 } : parsePosition(call, 'to', to);
+  const commits = await groups.offsets(call.param('group'), true);
+  if (offsets !== undefined) return givenOffsets(call, offsets, commits);
+  const topics = new Set(topic === undefined ? commits.map((commit) => commit.topic) : [topic]);
+  const candidates = [...topics].flatMap((name) => selectPartitions(describableTopic(call, name), partitions));
+  return planSeek(seekContext(call), candidates, commits, target);
+}
+
 const seek = endpoint({
   method: 'POST',
   path: '/groups/:group/offsets',
@@ -221,15 +276,8 @@ const seek = endpoint({
   body: Seek,
   returns: Sought,
   async handle(call) {
-    const { to, shift, topic, partitions, dryRun = false } = call.body;
-    if ((to === undefined) === (shift === undefined)) throw new ApiError(400, 'specify either to or shift');
-    const target = to === undefined ? { shift: shift ?? 0 } : parsePosition(call, 'to', to);
-    const [group, kafka] = [call.param('group'), call.kafka()];
-    const groups = new GroupAdmin(kafka);
-    const commits = await groups.offsets(group, true);
-    const topics = new Set(topic === undefined ? commits.map((commit) => commit.topic) : [topic]);
-    const candidates = [...topics].flatMap((name) => selectPartitions(describableTopic(call, name), partitions));
-    const offsets = await planSeek({ access: { kafka, leaderTimeoutMs: 2500 } }, candidates, commits, target);
+    const [{ dryRun = false }, group, groups] = [call.body, call.param('group'), new GroupAdmin(call.kafka())];
+    const offsets = await soughtOffsets(call, groups);
     if (offsets.length === 0)
       throw new ApiError(404, `group ${group} has no committed offsets to move; set them with topic and to`);
     const failed = dryRun ? undefined : await orClientError(groups.commit(group, offsets));

@@ -78,14 +78,22 @@ const replay = endpoint({
     const { clock } = call.node.options.ports;
     const deadline = clock.now() + REPLAY_MS;
     const totals = { replayed: 0, skipped: 0, cursor: rest.cursor ?? null };
+    // The first step only fixes the end of each partition.
+    let start: string | null = null;
     do {
       const step = await operations.run('replay', sourceOf(call), { ...options, cursor: totals.cursor ?? undefined });
       if (step.kind === 'error') throw new ApiError(QUEUE_STATUS[step.code], step.message, totals);
       totals.replayed += step.value.replayed;
       totals.skipped += step.value.skipped;
       totals.cursor = step.value.cursor;
+      start ??= totals.cursor;
     } while (totals.cursor !== null && clock.now() < deadline);
-    return totals;
+    if (rest.dryRun !== true || rest.cursor !== undefined || start === null) return totals;
+    const times = {
+      ...(options.from !== undefined && { from: `@${options.from}` }),
+      ...(options.to !== undefined && { to: `@${options.to}` }),
+    };
+    return { ...totals, selection: { ...times, cursor: start } };
   },
 });
 

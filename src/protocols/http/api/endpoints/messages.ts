@@ -3,8 +3,8 @@ import { Buffer } from 'node:buffer';
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { optionHeaders, readDeadLetter } from '../../../../message/index.ts';
-import { originFilter, recordFromJson, recordJson } from '../../../../operations/index.ts';
-import { deadLetterQueuesOf, isDeadLetterQueue } from '../../../../operations/queue-state/index.ts';
+import { originFilter, recordFromJson, recordJson, stillForwarding } from '../../../../operations/index.ts';
+import { deadLetterQueuesOf, isDeadLetterQueue, subscriptionStates } from '../../../../operations/queue-state/index.ts';
 import { millisecondsOrNull } from '../../../../platform/units/index.ts';
 import type { PeekedMessage, Receipt, Settlement, StoredMessage } from '../../../../queue/service/index.ts';
 import { onTopic } from '../../route.ts';
@@ -264,6 +264,16 @@ const kick = endpoint({
   },
 });
 
+async function waitingIn(call: ApiCall): Promise<{ readonly waiting?: number }> {
+  const view = viewOf(call);
+  const waiting = await stillForwarding(call.kafka(), async () => {
+    const topic = view.image().topicsByName.get(call.param('topic'));
+    const states = topic && (await subscriptionStates(view, topic));
+    return states?.kind === 'ok' ? (states.value[0]?.states['forwarding'] ?? 0) : null;
+  });
+  return waiting === null ? {} : { waiting };
+}
+
 const redrive = endpoint({
   method: 'POST',
   path: '/queues/:topic/redrive',
@@ -279,7 +289,7 @@ const redrive = endpoint({
     const progress = await operate(call, 'redrive', { max: 1000, ...options, filter });
     const view = viewOf(call);
     const others = progress.redriven > 0 || isDeadLetterQueue(view, topic) ? [] : deadLetterQueuesOf(view, topic, '');
-    if (others.length === 0) return progress;
+    if (others.length === 0) return { ...progress, ...(progress.cursor === null && (await waitingIn(call))) };
     return {
       ...progress,
       note: `${topic} is not a dead-letter queue: redrive ${others.join(', ')} with origin=${topic}`,

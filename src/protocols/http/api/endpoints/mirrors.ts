@@ -1,11 +1,14 @@
 /** Endpoints for mirrors. Each is one Kafka request in the caller's name, which also writes the audit line. */
 import { Type } from '@sinclair/typebox';
+import type { Static } from '@sinclair/typebox';
 import { MirrorAdmin } from '../../../../client/index.ts';
+import { mirrorErrorOf } from '../../../../cluster/metadata/index.ts';
 import { onCluster } from '../../route.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { derivedInstance } from '../instances.ts';
-import { Done, input, Mirrors, MirrorSettings, MirrorStatus, Name } from '../schemas/index.ts';
+import { changeResult } from '../outcomes.ts';
+import { Changed, Done, input, Mirrors, MirrorSettings, MirrorStatus, Name } from '../schemas/index.ts';
 
 const CHANGES = { requires: onCluster('alter'), returns: Done } as const;
 const CHANGES_ONE = { ...CHANGES, instance: mirrorInstance } as const;
@@ -18,6 +21,15 @@ function mirrorInstance(call: ApiCall): string {
 
 const adminOf = (call: ApiCall): MirrorAdmin => new MirrorAdmin(call.kafka());
 const done = (change: Promise<void>): Promise<{ readonly ok: true }> => change.then(() => ({ ok: true }));
+
+async function switchTo(call: ApiCall, state: 'paused' | 'running'): Promise<Static<typeof Changed>> {
+  const name = call.param('mirror');
+  const mirror = call.node.image().mirrors.get(name);
+  const retries =
+    state === 'running' && [...(mirror?.topics.values() ?? [])].some((topic) => mirrorErrorOf(topic) !== null);
+  await (state === 'paused' ? adminOf(call).pause(name) : adminOf(call).resume(name));
+  return changeResult(mirror?.phase !== state || retries, `mirror ${name} is already ${state}`);
+}
 
 export const MIRROR_ENDPOINTS = [
   endpoint({
@@ -57,14 +69,16 @@ export const MIRROR_ENDPOINTS = [
     method: 'POST',
     path: '/mirrors/:mirror/pause',
     summary: 'Stop copying, or cancel a promotion',
-    handle: (call) => done(adminOf(call).pause(call.param('mirror'))),
+    returns: Changed,
+    handle: (call) => switchTo(call, 'paused'),
   }),
   endpoint({
     ...CHANGES_ONE,
     method: 'POST',
     path: '/mirrors/:mirror/resume',
     summary: 'Continue copying, and retry failed topics',
-    handle: (call) => done(adminOf(call).resume(call.param('mirror'))),
+    returns: Changed,
+    handle: (call) => switchTo(call, 'running'),
   }),
   endpoint({
     ...CHANGES_ONE,

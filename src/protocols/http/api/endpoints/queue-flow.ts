@@ -8,8 +8,9 @@ import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { Endpoint } from '../endpoint.ts';
+import { changeResult } from '../outcomes.ts';
 import { queuesOf, requireQueue, sourceOf } from '../queue-calls.ts';
-import { Done, input, SubscriptionGroup } from '../schemas/index.ts';
+import { Changed, input, SubscriptionGroup } from '../schemas/index.ts';
 import type { Subscription } from '../schemas/index.ts';
 import { topicOf, untilTopic } from './topics.ts';
 
@@ -32,7 +33,7 @@ function switchEndpoint(action: 'pause' | 'resume', summary: string): Endpoint {
     needs:
       'alter-configs on the topic; for a subscription, read on the topic and the group, and alter-configs on the group',
     query: input({ group: SubscriptionGroup }),
-    returns: Done,
+    returns: Changed,
     async handle(call) {
       requireQueue(call, await queuesOf(call));
       const source = sourceOf(call);
@@ -40,13 +41,14 @@ function switchEndpoint(action: 'pause' | 'resume', summary: string): Endpoint {
       const isQueue = queueMode(topicOf(call)) === 'queue';
       if (isQueue && source.group !== undefined) throw new ApiError(400, `${name} is a queue: leave out group`);
       if (!isQueue && group === '') throw new ApiError(400, `${name} has subscriptions: name one with group`);
+      const wasPaused = flowJson(call.node.image(), topicOf(call), group).paused;
       await setPaused(call.kafka(), source, paused);
       await untilTopic(
         call,
         name,
         (topic) => topic === undefined || flowJson(call.node.image(), topic, group).paused === paused,
       );
-      return { ok: true } as const;
+      return changeResult(wasPaused !== paused, `${name} is ${paused ? 'already' : 'not'} paused`);
     },
   });
 }

@@ -3,7 +3,7 @@ import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
 import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
-import type { Topic } from '../../../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { finishedCounts, PURGED_STATES } from '../../../../message/index.ts';
 import { byQueueName, configValue, matchesQueue, queueAccounting, queueNames } from '../../../../operations/index.ts';
 import type { QueueFilter } from '../../../../operations/index.ts';
@@ -20,6 +20,7 @@ import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { subscriptionInstance, topicInstance } from '../instances.ts';
+import { caveats, changeResult, lossCaveat } from '../outcomes.ts';
 import {
   forOperation,
   namesOf,
@@ -32,6 +33,7 @@ import {
   viewOf,
 } from '../queue-calls.ts';
 import {
+  Changed,
   Count,
   Done,
   Duration,
@@ -49,11 +51,17 @@ import {
 } from '../schemas/index.ts';
 import type { Subscription } from '../schemas/index.ts';
 import { milliseconds } from './messages.ts';
+import {
+  ineffectivePolicy,
+  POLICY_SCOPE,
+  subscriptionCaveats,
+  SUBSCRIPTIONS_MAX,
+  totalCaveat,
+  unlistedSubscriptions,
+} from './queue-caveats.ts';
 import { flowJson } from './queue-flow.ts';
-import type { FlowJson } from './queue-flow.ts';
 import { CreatedTopic, createTopic, topicOf } from './topics.ts';
 
-const SUBSCRIPTIONS_MAX = 125;
 const SOURCES_MAX = 100;
 /** Sorting by a count asks the leaders of every queue that matches. */
 const SORTED_MAX = 5000;
@@ -61,28 +69,29 @@ const SORT_BATCH = 500;
 const COUNT_ORDERS = ['ready', 'acquired', 'delayed', 'buried', 'deadLetters', 'oldest', 'consumers'] as const;
 
 async function subscriptionJson(
+  image: MetadataImage,
   topic: Topic,
   state: SubscriptionState,
-  flow: FlowJson,
   countIn: DeadLetterCounter,
 ): Promise<Static<typeof Subscription>> {
   const { group, bytes, consumers, oldestTime, events, finished, deadLetterQueues } = state;
   const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = state.states;
   const accounting = queueAccounting(state);
   const deadLettersHidden = state.hasHiddenTarget && accounting.deadLettered > 0;
-  return {
+  const counts = {
     group: group === '' ? null : group,
     instance: subscriptionInstance(topic, group),
     ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, events, finished },
     ...finishedCounts(state),
     accounting,
-    ...flow,
+    ...flowJson(image, topic, group),
     deadLetters: deadLettersHidden && deadLetterQueues.length === 0 ? null : await countIn(deadLetterQueues),
     deadLettersHidden,
     deadLetterQueue: deadLetterQueues[0] ?? null,
     deadLetterQueues: [...deadLetterQueues],
     configs: Object.fromEntries(state.configs),
   };
+  return { ...counts, caveats: subscriptionCaveats(image, topic, counts) };
 }
 
 /** A queue whose leaders do not respond in time gets an error instead of counts. */
@@ -93,7 +102,10 @@ async function describeQueue(
   countIn: DeadLetterCounter = deadLetterCounter(view),
 ): Promise<Static<typeof Queue>> {
   const { name, partitions, configs } = topic;
+  const [unlisted, loss] = [unlistedSubscriptions(call, topic), lossCaveat(topic)];
   const facts = {
+    unlisted,
+    notes: [unlisted?.reason ?? [], loss === undefined ? [] : `${loss.reason}, so its totals may be too low`].flat(),
     ...namesOf(call, name),
     instance: topicInstance(topic),
     mode: queueMode(topic) ?? 'queue',
@@ -113,7 +125,7 @@ async function describeQueue(
     ? {
         ...facts,
         subscriptions: await Promise.all(
-          states.value.map((each) => subscriptionJson(topic, each, flowJson(view.image(), topic, each.group), countIn)),
+          states.value.map((each) => subscriptionJson(view.image(), topic, each, countIn)),
         ),
         error: null,
       }
@@ -212,7 +224,11 @@ const totals = endpoint({
         return holdsLetters(queue, each) ? 0 : each[state];
       };
       const sums = queues.map((queue) => queue.subscriptions.reduce((sum, each) => sum + countOf(queue, each), 0));
-      return { messages: sums.reduce((sum, each) => sum + each, 0), queues: sums.filter((each) => each > 0).length };
+      return {
+        messages: sums.reduce((sum, each) => sum + each, 0),
+        queues: sums.filter((each) => each > 0).length,
+        caveats: caveats({ messages: totalCaveat(queues, state) }),
+      };
     };
     return {
       ready: total('ready'),
@@ -236,7 +252,14 @@ const describe = endpoint({
   async handle(call) {
     const queues = await queuesOf(call);
     requireQueue(call, queues);
-    return describeQueue(call, viewOf(call), topicOf(call));
+    const topic = topicOf(call);
+    const queue = await describeQueue(call, viewOf(call), topic);
+    const policy = call.allows('describe', 'cluster', CLUSTER_RESOURCE)
+      ? ineffectivePolicy(call.node.image(), topic)
+      : null;
+    if (policy !== null)
+      queue.notes.push(`policy ${policy} does not apply: ${POLICY_SCOPE}; set this queue's configs instead`);
+    return queue;
   },
 });
 
@@ -259,18 +282,24 @@ const subscribe = endpoint({
   requires: forOperation('subscribe'),
   needs: 'read on the topic and the group; to change configs, alter-configs on the group',
   body: Subscribe,
-  returns: Done,
+  returns: Changed,
   async handle(call) {
     const { group, from = 'latest', configs = {} } = call.body;
     const changes = Object.fromEntries(
       Object.entries(configs).map(([key, text]) => [key, text === null ? null : configValue(key, text)]),
     );
-    valueOf(
+    const outcome = valueOf(
       await (
         await operationsOf(call)
       ).run('subscribe', { topic: call.param('topic'), group }, { start: from, configs: changes }),
     );
-    return { ok: true } as const;
+    const isLate = outcome !== 'created' && from === 'earliest';
+    const result = changeResult(
+      outcome !== 'unchanged',
+      `group ${group} is already subscribed${Object.keys(changes).length === 0 ? '' : ' with these configs'}`,
+      isLate ? 'an existing subscription keeps its position; unsubscribe first to get the stored messages again' : null,
+    );
+    return outcome === 'configured' ? { ...result, note: `changed the existing subscription of ${group}` } : result;
   },
 });
 

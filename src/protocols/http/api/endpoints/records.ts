@@ -23,8 +23,8 @@ import { topicOf } from './topics.ts';
 type Cursor = ReadonlyMap<number, number>;
 
 const PARTITIONS_READ_MAX = 1000;
-/** A cursor must fit into a URL, or into a header. */
-const CURSOR_LENGTH_MAX = { page: 1500, stream: 6000 };
+/** The id of an event must fit into a header. */
+const EVENT_ID_LENGTH_MAX = 6000;
 /** With more partitions, only the last event of each fetch has an id. */
 const ID_PER_EVENT_PARTITIONS = 32;
 const KEEP_ALIVE_MS = 15_000;
@@ -164,7 +164,7 @@ const read = endpoint({
         ...recordJson(topic.name, each.partition, each.record),
         ...(decoded[at] && { decoded: decoded[at] }),
       })),
-      next: next === '' || next.length > CURSOR_LENGTH_MAX.page ? null : next,
+      next: next === '' ? null : next,
       scanned,
       missingPartitions: [
         ...unlocated,
@@ -185,7 +185,7 @@ async function streamRecords(
   const { clock } = call.node.options.ports;
   const idLine = (): string => {
     const id = cursorText(positions);
-    return id.length > CURSOR_LENGTH_MAX.stream ? '' : `id: ${id}\n`;
+    return id.length > EVENT_ID_LENGTH_MAX ? '' : `id: ${id}\n`;
   };
   let text = `: open\n${idLine()}\n`;
   const consumer = new Consumer(call.kafka(), {

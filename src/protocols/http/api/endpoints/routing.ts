@@ -1,17 +1,19 @@
 /** Endpoints for virtual hosts, exchanges, bindings and policies. Creating what exists, or deleting what is missing, succeeds. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
-import { isStream } from '../../../../cluster/metadata/routing/index.ts';
+import { canonical, findExchange, isStream } from '../../../../cluster/metadata/routing/index.ts';
 import type { BindingDeclaration, Routing, RoutingResult } from '../../../../queue/routing/index.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, matchRank, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
+import { changeResult } from '../outcomes.ts';
 import { valueOf } from '../queue-calls.ts';
 import { argumentsOf, inSession, routingOf, withSyncedTable } from '../routing-calls.ts';
 import { exchangeInstances, policyInstance, vhostInstances } from '../routing-instances.ts';
 import * as schemas from '../schemas/index.ts';
-import { Done, input, Name, Page, Search } from '../schemas/index.ts';
+import { Changed, input, Name, Page, Search } from '../schemas/index.ts';
+import { ineffectivePolicy, POLICY_SCOPE } from './queue-caveats.ts';
 
 const InVhost = input({ vhost: schemas.Vhost });
 const LIST = {
@@ -20,14 +22,29 @@ const LIST = {
   ...Page,
 };
 const LISTS = { method: 'GET', requires: onCluster('describe') } as const;
-const CHANGES = { requires: onCluster('describe'), returns: Done } as const;
-const ADMINISTERS = { requires: onCluster('alter'), returns: Done } as const;
+const CHANGES = { requires: onCluster('describe'), returns: Changed } as const;
+const ADMINISTERS = { requires: onCluster('alter'), returns: Changed } as const;
 const AS_IN_AMQP = 'describe on the cluster, and what an AMQP client needs for it';
+const QUEUES_NAMED_MAX = 5;
 
-async function done(change: Promise<RoutingResult<unknown>>): Promise<{ readonly ok: true }> {
-  valueOf(await change);
-  return { ok: true };
+/** Makes a change, which also checks the caller's rights, and reports whether it was needed. */
+async function ensure(
+  call: ApiCall,
+  isAlreadySo: () => boolean,
+  note: string,
+  change: () => Promise<RoutingResult<unknown>>,
+): Promise<Static<typeof Changed>> {
+  await call.node.routing.syncTable();
+  const wasSo = isAlreadySo();
+  valueOf(await change());
+  return changeResult(!wasSo, note);
 }
+
+const hasVhost = ({ node }: ApiCall, name: string): boolean => node.image().routing.vhosts.has(name);
+const hasExchange = ({ node }: ApiCall, vhost: string, name: string): boolean =>
+  findExchange(node.image().routing, vhost, name) !== undefined;
+const policyOf = ({ node }: ApiCall, vhost: string, name: string) =>
+  node.image().routing.vhosts.get(vhost)?.byName.get(name);
 
 /** A misspelt virtual host must not look like an empty one. */
 function listing(call: ApiCall<{ readonly vhost?: string }>): Routing {
@@ -73,7 +90,15 @@ const createVhost = endpoint({
   path: '/vhosts',
   summary: 'Create a virtual host',
   body: input({ name: Name }),
-  handle: (call) => done(routingOf(call).createVhost(call.body.name)),
+  handle(call) {
+    const { name } = call.body;
+    return ensure(
+      call,
+      () => hasVhost(call, name),
+      `vhost ${name} already exists`,
+      () => routingOf(call).createVhost(name),
+    );
+  },
 });
 
 const deleteVhost = endpoint({
@@ -82,7 +107,15 @@ const deleteVhost = endpoint({
   path: '/vhosts/:vhost',
   summary: 'Delete a virtual host with its queues and their messages',
   instance: (call) => call.node.routing.syncTable().then(() => vhostInstances(call)(call.param('vhost'))),
-  handle: (call) => done(routingOf(call).deleteVhost(call.param('vhost'))),
+  handle(call) {
+    const name = call.param('vhost');
+    return ensure(
+      call,
+      () => !hasVhost(call, name),
+      `there is no vhost ${name}`,
+      () => routingOf(call).deleteVhost(name),
+    );
+  },
 });
 
 const listExchanges = endpoint({
@@ -127,7 +160,13 @@ const createExchange = endpoint({
   body: schemas.NewExchange,
   handle(call) {
     const exchange = { ...call.body, arguments: argumentsOf('arguments', call.body.arguments) };
-    return done(inSession(call, call.query.vhost, (session) => session.declareExchange(exchange)));
+    const { vhost } = call.query;
+    return ensure(
+      call,
+      () => hasExchange(call, vhost, exchange.name),
+      `exchange ${exchange.name} already exists`,
+      () => inSession(call, vhost, (session) => session.declareExchange(exchange)),
+    );
   },
 });
 
@@ -146,8 +185,13 @@ const deleteExchange = endpoint({
     return exchangeInstances(call, call.query.vhost)(call.query.vhost, call.param('exchange'));
   },
   handle(call) {
-    const { vhost, ifUnused } = call.query;
-    return done(inSession(call, vhost, (session) => session.deleteExchange(call.param('exchange'), { ifUnused })));
+    const [{ vhost, ifUnused }, name] = [call.query, call.param('exchange')];
+    return ensure(
+      call,
+      () => !hasExchange(call, vhost, name),
+      `there is no exchange ${name}`,
+      () => inSession(call, vhost, (session) => session.deleteExchange(name, { ifUnused })),
+    );
   },
 });
 
@@ -179,20 +223,43 @@ function bindingOf(body: Static<typeof schemas.NewBinding>): BindingDeclaration 
   return { destinationType: 'queue', routingKey: '', ...body, arguments: argumentsOf('arguments', body.arguments) };
 }
 
+type BindingCall = ApiCall<{ readonly vhost: string }, Static<typeof schemas.NewBinding>>;
+
+function isBound(call: BindingCall): boolean {
+  const keyOf = (each: BindingDeclaration): string =>
+    canonical([each.source, each.destinationType, each.destination, each.routingKey, each.arguments ?? {}]);
+  const wanted = keyOf(bindingOf(call.body));
+  return routingOf(call)
+    .bindings(call.query.vhost)
+    .some((each) => each.source === call.body.source && keyOf(each) === wanted);
+}
+
 const BINDING = { ...CHANGES, method: 'POST', needs: AS_IN_AMQP, query: InVhost, body: schemas.NewBinding } as const;
 
 const bind = endpoint({
   ...BINDING,
   path: '/bindings',
   summary: 'Bind a queue, topic or exchange to an exchange',
-  handle: (call) => done(inSession(call, call.query.vhost, async (session) => session.bind(bindingOf(call.body)))),
+  handle: (call) =>
+    ensure(
+      call,
+      () => isBound(call),
+      'the binding already exists',
+      () => inSession(call, call.query.vhost, async (session) => session.bind(bindingOf(call.body))),
+    ),
 });
 
 const unbind = endpoint({
   ...BINDING,
   path: '/bindings/delete',
   summary: 'Delete the binding with exactly these fields',
-  handle: (call) => done(inSession(call, call.query.vhost, async (session) => session.unbind(bindingOf(call.body)))),
+  handle: (call) =>
+    ensure(
+      call,
+      () => !isBound(call),
+      'there is no such binding',
+      () => inSession(call, call.query.vhost, async (session) => session.unbind(bindingOf(call.body))),
+    ),
 });
 
 const listPolicies = endpoint({
@@ -214,6 +281,20 @@ const listPolicies = endpoint({
   },
 });
 
+/** Names the queues that match the policy, and that it does not cover. */
+function uncoveredQueues(call: ApiCall, vhost: string, policy: string): { readonly warning?: string } {
+  const image = call.node.image();
+  const names = routingOf(call)
+    .queues(vhost)
+    .flatMap(({ name, topic }) => {
+      const stored = image.topicsByName.get(topic ?? '');
+      return stored !== undefined && ineffectivePolicy(image, stored) === policy ? name : [];
+    });
+  if (names.length === 0) return {};
+  const more = names.length > QUEUES_NAMED_MAX ? ` and ${names.length - QUEUES_NAMED_MAX} more` : '';
+  return { warning: `it does not apply to ${names.slice(0, QUEUES_NAMED_MAX).join(', ')}${more}: ${POLICY_SCOPE}` };
+}
+
 const setPolicy = endpoint({
   ...ADMINISTERS,
   method: 'POST',
@@ -222,9 +303,14 @@ const setPolicy = endpoint({
   query: InVhost,
   body: schemas.NewPolicy,
   instance: (call) => policyInstance(call, call.query.vhost, call.body.name),
-  handle(call) {
-    const definition = argumentsOf('definition', call.body.definition);
-    return done(routingOf(call).setPolicy(call.query.vhost, { applyTo: 'all', priority: 0, ...call.body, definition }));
+  async handle(call) {
+    const [{ vhost }, { name, pattern, applyTo = 'all', priority = 0 }] = [call.query, call.body];
+    const policy = { name, pattern, applyTo, priority, definition: argumentsOf('definition', call.body.definition) };
+    const isSet = (): boolean => canonical({ ...policyOf(call, vhost, name) }) === canonical(policy);
+    const result = await ensure(call, isSet, `policy ${name} is already set`, () =>
+      routingOf(call).setPolicy(vhost, policy),
+    );
+    return { ...result, ...uncoveredQueues(call, vhost, name) };
   },
 });
 
@@ -235,12 +321,20 @@ const deletePolicy = endpoint({
   summary: 'Delete a policy',
   query: InVhost,
   instance: (call) => policyInstance(call, call.query.vhost, call.param('policy')),
-  handle: (call) => done(routingOf(call).deletePolicy(call.query.vhost, call.param('policy'))),
+  handle(call) {
+    const [{ vhost }, name] = [call.query, call.param('policy')];
+    return ensure(
+      call,
+      () => policyOf(call, vhost, name) === undefined,
+      `there is no policy ${name}`,
+      () => routingOf(call).deletePolicy(vhost, name),
+    );
+  },
 });
 
 export const ROUTING_ENDPOINTS = [
   ...[withSyncedTable(listVhosts), createVhost, deleteVhost],
   ...[withSyncedTable(listExchanges), createExchange, deleteExchange],
   ...[withSyncedTable(listBindings), bind, unbind],
-  ...[listPolicies, withSyncedTable(setPolicy), deletePolicy],
+  ...[listPolicies, setPolicy, deletePolicy],
 ];

@@ -11,15 +11,17 @@ import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts
 import { byQueueName, configValue, matchesQueue, queueNames } from '../../../../operations/index.ts';
 import { liveLeader, partitionFacts, stalenessOf } from '../../health-facts.ts';
 import { onTopic } from '../../route.ts';
-import { gather } from '../gather.ts';
+import { gather, silentNodes } from '../gather.ts';
+import type { SilentNode } from '../gather.ts';
 import { REPORTS } from '../../peer-methods.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, matchRank, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { topicInstance } from '../instances.ts';
 import type { TopicUsage } from '../node-reports.ts';
+import { caveatIf, caveats, changeResult, lossCaveat } from '../outcomes.ts';
 import * as schemas from '../schemas/index.ts';
-import { Count, Done, input, MissingNodes, oneOf, Page, Search } from '../schemas/index.ts';
+import { Changed, Count, Done, input, MissingNodes, oneOf, Page, Search, Warning } from '../schemas/index.ts';
 import { addRates, NO_RATE } from '../topic-rates.ts';
 
 type Summary = Static<typeof schemas.TopicSummary>;
@@ -62,11 +64,9 @@ export function untilTopic(
 /** A fenced node leads nothing, so no figure lacks its share. */
 async function gatherUsage({ node }: ApiCall, topic: string | null) {
   const { reports, missingNodes } = await gather(node, REPORTS.topics, topic);
-  const serving = [...node.image().brokers.values()]
-    .filter(({ fenced }) => !fenced)
-    .map((broker): number => broker.node);
+  const silent = silentNodes(node.image(), missingNodes);
   const rows = [...reports].flatMap(([id, report]) => report.map((row): NodeUsage => ({ ...row, node: id })));
-  return { rows, missingNodes: missingNodes.filter((id) => serving.includes(id)) };
+  return { rows, silent, missingNodes: silent.map((each) => each.node) };
 }
 
 /** By partition index. */
@@ -81,9 +81,25 @@ function factsOf(image: MetadataImage, topic: Topic, usage: readonly NodeUsage[]
   return facts;
 }
 
-function summarize(image: MetadataImage, staleness: string | null, topic: Topic, usage: readonly NodeUsage[]): Summary {
-  const { health, faulty } = assessHealth({ staleness, partitions: factsOf(image, topic, usage) });
+/** Those that hold a replica of one of the partitions. */
+function holders(silent: readonly SilentNode[], partitions: Topic['partitions']): readonly SilentNode[] {
+  return silent.filter(({ node }) => partitions.some(({ replicas }) => replicas.some((id) => id === node)));
+}
+
+interface Observation {
+  readonly image: MetadataImage;
+  readonly staleness: string | null;
+  readonly silent: readonly SilentNode[];
+}
+
+function summarize({ image, staleness, silent }: Observation, topic: Topic, usage: readonly NodeUsage[]): Summary {
   const { name, internal, partitions } = topic;
+  const nodes = holders(silent, partitions);
+  const { health, faulty } = assessHealth({ staleness, partitions: factsOf(image, topic, usage), nodes });
+  const unreported =
+    faulty.leaderless.length + nodes.flatMap(({ node }) => partitions.filter(({ leader }) => leader === node)).length;
+  const reason = `no leader responded for ${unreported} of ${partitions.length} partitions`;
+  const incomplete = caveatIf(unreported > 0, 'incomplete', reason);
   const bytes = usage.reduce((sum, each) => sum + each.bytes, 0);
   const largest = Math.max(0, ...usage.map(({ largestBytes }) => largestBytes));
   return {
@@ -103,6 +119,12 @@ function summarize(image: MetadataImage, staleness: string | null, topic: Topic,
     bytes,
     skew: bytes === 0 ? null : Math.round((100 * largest * partitions.length) / bytes) / 100,
     rates: usage.map(({ rates }) => rates).reduce(addRates, NO_RATE),
+    caveats: caveats({
+      records: incomplete ?? lossCaveat(topic),
+      bytes: incomplete,
+      skew: incomplete,
+      rates: incomplete,
+    }),
   };
 }
 
@@ -116,6 +138,7 @@ interface ListQuery {
 function* listTopics(
   call: ApiCall<ListQuery>,
   rows: readonly NodeUsage[],
+  silent: readonly SilentNode[],
 ): Steps<{ topics: Summary[]; hiddenQueues: number }> {
   const { node, query, allows } = call;
   const [image, staleness] = [node.image(), stalenessOf(node)];
@@ -126,7 +149,8 @@ function* listTopics(
     const { name, internal } = topic;
     if ((internal && !query.internal) || !matchesQueue(name, queueNames(name, image.routing), query)) return undefined;
     if (!allows('describe', 'topic', name)) return undefined;
-    if (query.queues || queueMode(topic) !== 'queue') return summarize(image, staleness, topic, usage.get(name) ?? []);
+    if (query.queues || queueMode(topic) !== 'queue')
+      return summarize({ image, staleness, silent }, topic, usage.get(name) ?? []);
     hiddenQueues += 1;
     return undefined;
   });
@@ -152,8 +176,8 @@ const list = endpoint({
   }),
   returns: schemas.Topics,
   async handle(call) {
-    const { rows, missingNodes } = await gatherUsage(call, null);
-    const { topics, hiddenQueues } = await inSlices(call.view.budget, listTopics(call, rows));
+    const { rows, silent, missingNodes } = await gatherUsage(call, null);
+    const { topics, hiddenQueues } = await inSlices(call.view.budget, listTopics(call, rows, silent));
     return { total: topics.length, hiddenQueues, topics: pageOf(topics, call.query), missingNodes };
   },
 });
@@ -165,8 +189,9 @@ const describe = endpoint({
   requires: onTopic('describe'),
   returns: Type.Object({ ...schemas.TopicSummary.properties, missingNodes: MissingNodes }),
   async handle(call) {
-    const { rows, missingNodes } = await gatherUsage(call, topicOf(call).name);
-    return { ...summarize(call.node.image(), stalenessOf(call.node), topicOf(call), rows), missingNodes };
+    const { rows, silent, missingNodes } = await gatherUsage(call, topicOf(call).name);
+    const observation = { image: call.node.image(), staleness: stalenessOf(call.node), silent };
+    return { ...summarize(observation, topicOf(call), rows), missingNodes };
   },
 });
 
@@ -187,13 +212,15 @@ const partitions = endpoint({
     const { node: self, query } = call;
     const usage = gatherUsage(call, topicOf(call).name);
     // Only the filter has to wait for it. Otherwise a silent node would be waited for twice.
-    const reported = query.problems ? (await usage).rows : [];
-    const all = factsOf(self.image(), topicOf(call), reported).flatMap((partition, index) =>
-      query.problems && assessHealth({ partition }).verdict === 'healthy' ? [] : index,
-    );
+    const reported = query.problems ? await usage : { rows: [], silent: [] };
+    const asked = topicOf(call);
+    const all = factsOf(self.image(), asked, reported.rows).flatMap((partition, index) => {
+      const nodes = holders(reported.silent, asked.partitions.slice(index, index + 1));
+      return query.problems && assessHealth({ partition, nodes }).verdict === 'healthy' ? [] : index;
+    });
     const wanted = pageOf(all, query);
     const { reports } = await gather(self, REPORTS.replicas, { topic: call.param('topic'), partitions: wanted });
-    const { rows: used } = await usage;
+    const { rows: used, silent } = await usage;
     const [image, topic, staleness] = [self.image(), topicOf(call), stalenessOf(self)];
     const facts = factsOf(image, topic, used);
     const rows = wanted
@@ -209,7 +236,11 @@ const partitions = endpoint({
           whyNot: reportOf(leader)?.followers.find((each) => each.node === node)?.whyNot ?? null,
           log: reportOf(node)?.log ?? null,
         }));
-        const { health, faulty } = assessHealth({ staleness, partition: facts[partition] });
+        const { health, faulty } = assessHealth({
+          staleness,
+          partition: facts[partition],
+          nodes: holders(silent, [record]),
+        });
         return { partition, leader, term, isr, underReplicated: faulty.underReplicated.length > 0, health, replicas };
       });
     return { total: all.length, partitions: rows };
@@ -253,12 +284,14 @@ const remove = endpoint({
   path: '/topics/:topic',
   summary: 'Delete a topic or queue and its records',
   requires: onTopic('delete'),
-  returns: Done,
+  returns: Type.Object({ ...Done.properties, warning: Warning }),
   async handle(call) {
-    const { name, id } = topicOf(call);
+    const { name, id, importing } = topicOf(call);
     await new AdminClient(call.kafka()).deleteTopic(name);
     await untilTopic(call, name, (topic) => topic?.id !== id);
-    return { ok: true } as const;
+    if (importing?.kind !== 'mirror') return { ok: true } as const;
+    const warning = `mirror ${importing.name} copies ${name} again while the source has it, unless the mirror excludes it`;
+    return { ok: true, warning } as const;
   },
 });
 
@@ -268,7 +301,7 @@ const grow = endpoint({
   summary: 'Increase the partition count',
   requires: onTopic('alter'),
   body: input({ partitions: schemas.PartitionCount }),
-  returns: Type.Object({ partitions: Count, warning: Type.Optional(Type.String()) }),
+  returns: Type.Object({ partitions: Count, warning: Warning }),
   async handle(call) {
     const { name } = topicOf(call);
     const result: { partitions: number; warning?: string } = { ...call.body };
@@ -298,9 +331,10 @@ const configure = endpoint({
   summary: 'Change configs of a topic',
   requires: onTopic('alter-configs'),
   body: schemas.ConfigChanges,
-  returns: Done,
+  returns: Changed,
   async handle(call) {
-    const { name } = topicOf(call);
+    const before = topicOf(call);
+    const { name } = before;
     const changes = Object.entries(call.body).map(([key, text]) => ({
       key,
       value: text === null ? null : configValue(key, text),
@@ -311,7 +345,11 @@ const configure = endpoint({
       const expected = topic && alteredConfigs(call.node.image(), topic, named, false).configs;
       return changes.every(({ key }) => topic?.configs.get(key) === expected?.get(key));
     });
-    return { ok: true } as const;
+    const altered = alteredConfigs(call.node.image(), before, named, false);
+    const differs = (key: string): boolean =>
+      altered.configs.get(key) !== before.configs.get(key) ||
+      (altered.overridden?.has(key) === true) !== (before.overridden?.has(key) === true);
+    return changeResult([...named.keys()].some(differs), `${name} already has these configs`);
   },
 });
 

@@ -1,7 +1,9 @@
 /** Endpoints for users with a password. Only its salted form leaves the node. */
+import { Type } from '@sinclair/typebox';
 import { refuseUnlessOk } from '../../../../client/index.ts';
-import { hasUser, SCRAM_MECHANISMS, userNames } from '../../../../cluster/metadata/index.ts';
+import { hasUser, SCRAM_MECHANISMS, userNames, userNameWarning } from '../../../../cluster/metadata/index.ts';
 import type { ScramCredential } from '../../../../cluster/metadata/index.ts';
+import { adminRequiresLogin } from '../../../../config/index.ts';
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import type { AlterUserScramCredentialsRequest } from '../../../../kafka-wire/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
@@ -11,7 +13,7 @@ import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { derivedInstance } from '../instances.ts';
-import { Done, input, Name, Page, Password, Search, Users } from '../schemas/index.ts';
+import { Done, input, Name, Page, Password, Search, Users, Warning } from '../schemas/index.ts';
 import { counter } from './routing.ts';
 import { APPLY_TIMEOUT_MS } from './topics.ts';
 
@@ -56,6 +58,16 @@ async function setPassword(call: ApiCall, name: string, password: string): Promi
   return alterUser(call, name, { deletions: [], upsertions });
 }
 
+/** The only user who may alter the cluster from the caller's host. Null if there are others, or if that needs no login. */
+function lastAdmin({ node, caller: { host } }: ApiCall): string | null {
+  const mayAlter = (name: string): boolean =>
+    node.security.authorizer.allows({ principal: `User:${name}`, host }, 'alter', 'cluster', CLUSTER_RESOURCE);
+  if (!adminRequiresLogin(node.options.config.listeners) && mayAlter('ANONYMOUS')) return null;
+  const names = userNames(node.image().security);
+  const first = names.find(mayAlter);
+  return first !== undefined && first === names.findLast(mayAlter) ? first : null;
+}
+
 const list = endpoint({
   method: 'GET',
   path: '/users',
@@ -73,6 +85,7 @@ const list = endpoint({
     const superUsers = allows('describe-configs', 'cluster', CLUSTER_RESOURCE)
       ? node.security.settings.superUsers
       : null;
+    const admin = lastAdmin(call);
     return {
       total: names.length,
       users: pageOf(names, query).map((name) => ({
@@ -82,6 +95,7 @@ const list = endpoint({
         importedHash: accounts.get(name)?.passwordHash != null,
         acls: aclsOf(`User:${name}`),
         superUser: superUsers?.includes(`User:${name}`) ?? null,
+        lastAdmin: name === admin,
       })),
     };
   },
@@ -93,11 +107,13 @@ const create = endpoint({
   path: '/users',
   summary: 'Create a user',
   body: input({ name: Name, password: Password }),
-  handle(call) {
+  returns: Type.Object({ ...Done.properties, warning: Warning }),
+  async handle(call) {
     const { name, password } = call.body;
     if (hasUser(call.node.image().security, name))
       throw new ApiError(409, `user ${JSON.stringify(name)} already exists`);
-    return setPassword(call, name, password);
+    const warning = userNameWarning(name);
+    return { ...(await setPassword(call, name, password)), ...(warning !== null && { warning }) };
   },
 });
 

@@ -16,6 +16,7 @@ export const Users = Type.Object({
       importedHash: Type.Boolean({ description: 'It has a password hash from RabbitMQ, which does not serve SCRAM.' }),
       acls: Type.Integer({ description: 'ACLs that name this user.' }),
       superUser: nullable(Type.Boolean(), 'On this node. Null without describe-configs on the cluster.'),
+      lastAdmin: Type.Boolean({ description: 'No other user with a password may create users and ACLs.' }),
     }),
   ),
 });

@@ -82,7 +82,7 @@ export const Cluster = Type.Object({
   verdict: oneOf(['healthy', 'degraded', 'unavailable']),
   reasons: Type.Array(Type.String()),
   health: Health,
-  toleratedFailures: Type.Integer(),
+  toleratedFailures: Type.Integer({ description: 'A machine that did not respond counts as failed.' }),
   topics: Count,
   partitions: Count,
   underReplicated: Count,
@@ -160,6 +160,7 @@ export const Reassignments = Type.Object({
 });
 
 export const Findings = Type.Object({
+  time: Time,
   findings: Type.Array(
     Type.Object({
       check: Type.String(),

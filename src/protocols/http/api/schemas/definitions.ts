@@ -139,6 +139,12 @@ export const Definitions = input({
 
 export const Imported = Type.Object({
   dryRun: Type.Boolean(),
+  instance: Type.Optional(
+    Type.String({
+      description: 'Of a dry run. With it in `flotilla-instances`, an import makes these changes or none.',
+    }),
+  ),
+  allOrNothing: Type.Optional(Type.Boolean({ description: 'Of a dry run: one error would stop the whole import.' })),
   results: Type.Array(
     Type.Object({
       kind: oneOf([

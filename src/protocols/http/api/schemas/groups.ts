@@ -1,6 +1,6 @@
 /** Schemas of consumer groups, their lag, offset resets and rebalances. */
 import { Type } from '@sinclair/typebox';
-import { Count, input, Instance, MissingNodes, Name, Nodes, nullable, Time } from './parts.ts';
+import { caveatsOf, Count, input, Instance, MissingNodes, Name, Nodes, nullable, Time } from './parts.ts';
 import { QueueName } from './topics.ts';
 
 export const Groups = Type.Object({
@@ -16,6 +16,7 @@ export const Groups = Type.Object({
       topicNames: Type.Array(QueueName, { description: 'The same topics, with their own names.' }),
       lag: nullable(Count),
       error: nullable(Type.String(), 'Why the lag is unknown or incomplete.'),
+      caveats: caveatsOf('lag'),
     }),
   ),
   missingNodes: MissingNodes,
@@ -38,6 +39,7 @@ export const Group = Type.Object({
     }),
   ),
   lag: Count,
+  caveats: caveatsOf('lag'),
   partitions: Type.Array(
     Type.Object({
       ...QueueName.properties,
@@ -59,6 +61,17 @@ export const Seek = input({
   shift: Type.Optional(Type.Integer({ description: 'Instead of `to`: move by this many records.' })),
   topic: Type.Optional(Name),
   partitions: Type.Optional(Type.Array(Count, { minItems: 1 })),
+  offsets: Type.Optional(
+    Type.Array(
+      input({
+        topic: Name,
+        partition: Count,
+        offset: Count,
+        previous: Type.Optional(nullable(Count, 'The request is refused unless this is the current commit.')),
+      }),
+      { minItems: 1, description: 'Instead of the fields above: exactly these offsets, as a dry run has listed them.' },
+    ),
+  ),
   dryRun: Type.Optional(Type.Boolean()),
 });
 

@@ -46,4 +46,10 @@ export const Replayed = Type.Object({
   replayed: Count,
   skipped: Type.Integer({ description: 'Copies of an earlier replay that have been handled.' }),
   cursor: Cursor,
+  selection: Type.Optional(
+    Type.Object(
+      { from: FinishTime, to: FinishTime, cursor: Type.String() },
+      { description: 'Of a dry run without a cursor. With these fields, a replay covers what the dry run counted.' },
+    ),
+  ),
 });

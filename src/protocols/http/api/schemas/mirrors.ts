@@ -45,6 +45,7 @@ export const Mirror = Type.Object({
   secret: Type.Optional(Type.String()),
   topicCount: Count,
   failedTopics: Type.Array(Type.Object({ topic: Type.String(), error: Type.String() })),
+  error: nullable(Type.String(), 'An error that is being retried, such as an unreachable source.'),
 });
 
 export const Mirrors = Type.Object({ mirrors: Type.Array(Mirror) });
@@ -53,7 +54,6 @@ export const MirrorStatus = Type.Object({
   ...Mirror.properties,
   instance: Instance,
   lag: nullable(Count, 'In offsets. Null unless it is known for every partition.'),
-  error: nullable(Type.String(), 'An error that is being retried, such as an unreachable source.'),
   waitingFor: nullable(Type.String(), 'What a promotion is waiting for.'),
   commitsCopiedAt: nullable(Time),
   skippedGroups: Type.Array(Type.Object({ group: Type.String(), reason: Type.String() })),

@@ -1,6 +1,15 @@
 /** Building blocks of the API's schemas. A schema gives a TypeScript type, the validation of input and the OpenAPI description. */
 import { Type } from '@sinclair/typebox';
-import type { SchemaOptions, TLiteral, TNull, TObject, TProperties, TSchema, TUnion } from '@sinclair/typebox';
+import type {
+  SchemaOptions,
+  TLiteral,
+  TNull,
+  TObject,
+  TOptional,
+  TProperties,
+  TSchema,
+  TUnion,
+} from '@sinclair/typebox';
 
 export function nullable<Schema extends TSchema>(schema: Schema, description?: string): TUnion<[Schema, TNull]> {
   return Type.Union([schema, Type.Null()], description === undefined ? {} : { description });
@@ -27,6 +36,32 @@ export const Instance = Type.String({
   description: 'Differs from that of a later object of this name. For the header `flotilla-instances`.',
 });
 export const Done = Type.Object({ ok: Type.Literal(true) });
+export const Warning = Type.Optional(Type.String({ description: 'Why the change may not have the intended effect.' }));
+/** The response to a change that can be repeated. */
+export const Changed = Type.Object({
+  ...Done.properties,
+  changed: Type.Boolean({ description: 'False if it was already so.' }),
+  note: Type.Optional(Type.String({ description: 'What was already so, or what was done instead.' })),
+  warning: Warning,
+});
+
+export const Caveat = Type.Object({
+  kind: oneOf(['incomplete', 'hidden', 'upper-bound', 'loss'], {
+    description: 'A part is unavailable, ACLs hide a part, it may be too high, or an accepted loss has affected it.',
+  }),
+  reason: Type.String(),
+});
+
+/** The field `caveats` of an object. The console's types allow these figures to be shown only together with it. */
+export function caveatsOf<const Field extends string>(
+  ...fields: readonly Field[]
+): TObject<Record<Field, TOptional<typeof Caveat>>> {
+  const properties = Object.fromEntries(fields.map((field) => [field, Type.Optional(Caveat)]));
+  return Type.Object(properties as Record<Field, TOptional<typeof Caveat>>, {
+    description: 'Names the figures of this object that are not exact, and says why.',
+  });
+}
+
 export const Failure = Type.Object({
   error: Type.String(),
   code: Type.Optional(Type.String({ description: 'The Kafka error name, if there is one.' })),

@@ -1,7 +1,7 @@
 /** Schemas of queues, their counts, messages, settlements and traces. */
 import { Type } from '@sinclair/typebox';
 import { AttemptError, AttemptErrors, JobStatus } from './jobs.ts';
-import { ConfigChanges, Count, input, Instance, Name, nullable, oneOf, Time } from './parts.ts';
+import { Caveat, caveatsOf, ConfigChanges, Count, input, Instance, Name, nullable, oneOf, Time } from './parts.ts';
 import { QueueName, StoredRecord } from './topics.ts';
 
 export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried'] as const;
@@ -51,6 +51,7 @@ export const Subscription = Type.Object({
   rateLimit: nullable(Type.Object({ max: Count, perMs: Count }), 'Most deliveries in any period.'),
   maxConcurrency: nullable(Count, 'Most messages that all consumers hold at once.'),
   configs: Type.Record(Type.String(), Type.String(), { description: 'Those of this subscription alone.' }),
+  caveats: caveatsOf('ready', 'deadLetters'),
 });
 
 export const Queue = Type.Object({
@@ -63,11 +64,17 @@ export const Queue = Type.Object({
   deadLetterSources: Type.Array(QueueName, { description: 'The first 100 queues whose dead letters can arrive here.' }),
   subscriptions: Type.Array(Subscription),
   error: nullable(Type.String(), 'Why the counts are missing.'),
+  unlisted: nullable(Caveat, 'Why it has subscriptions that are not listed.'),
+  notes: Type.Array(Type.String(), { description: 'What else limits its counts or settings.' }),
 });
 
 export const Queues = Type.Object({ total: Count, queues: Type.Array(Queue) });
 
-const Total = Type.Object({ messages: Count, queues: Type.Integer({ description: 'Those that have any.' }) });
+const Total = Type.Object({
+  messages: Count,
+  queues: Type.Integer({ description: 'Those that have any.' }),
+  caveats: caveatsOf('messages'),
+});
 
 export const QueueTotals = Type.Object(
   {
@@ -204,6 +211,9 @@ export const Redrive = input({
 
 export const Redriven = Type.Object({
   redriven: Count,
+  waiting: Type.Optional(
+    Type.Integer({ description: 'At the end: messages of this queue that are still on their way after 2 s.' }),
+  ),
   skipped: Count,
   cursor: nullable(Type.String(), 'Send it to continue. Null at the end.'),
   note: Type.Optional(

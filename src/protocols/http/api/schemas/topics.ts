@@ -1,6 +1,19 @@
 /** Schemas of topics, their partitions, configs and records. */
 import { Type } from '@sinclair/typebox';
-import { Configs, Count, input, Instance, MissingNodes, Name, Nodes, nullable, oneOf, Rates, Time } from './parts.ts';
+import {
+  caveatsOf,
+  Configs,
+  Count,
+  input,
+  Instance,
+  MissingNodes,
+  Name,
+  Nodes,
+  nullable,
+  oneOf,
+  Rates,
+  Time,
+} from './parts.ts';
 
 export const QueueName = Type.Object({
   topic: Type.String({ description: 'The stored name, which routes and ACLs use.' }),
@@ -42,6 +55,7 @@ export const TopicSummary = Type.Object({
   bytes: Type.Integer({ description: 'Of the leaders; each replica holds about as much.' }),
   skew: nullable(Type.Number(), 'The largest partition divided by the mean. Null for an empty topic.'),
   rates: Rates,
+  caveats: caveatsOf('records', 'bytes', 'skew', 'rates'),
 });
 
 export const Topics = Type.Object({
