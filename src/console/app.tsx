@@ -20,11 +20,11 @@ import { TopicPage } from './pages/topic.tsx';
 import { TopicsPage } from './pages/topics.tsx';
 import { UserPage, UsersPage } from './pages/users.tsx';
 import { Empty, NodeLink, Notice } from './parts/basics.tsx';
-import { Toast } from './parts/dialog.tsx';
 import { HealthBadge, LastKnownState, useOutdated } from './parts/health.tsx';
 import { Jump } from './parts/jump.tsx';
+import { Toast } from './parts/result.tsx';
 import { recordTraffic } from './parts/traffic.tsx';
-import { apiUrl, session, signOut } from './state/api.ts';
+import { ANONYMOUS, apiUrl, canSignOut, session, signOut } from './state/api.ts';
 import type { Api } from './state/api.ts';
 import { visible } from './state/format.ts';
 import { useLive } from './state/live.ts';
@@ -59,7 +59,8 @@ const PAGES: Readonly<Record<string, string>> = {
 function Page({ me, cluster }: Shared): VNode {
   const [section = me.firstPage, name, tab] = usePlace().segments;
   const [failure] = useErrorBoundary();
-  if (failure !== undefined) return <Notice tone="bad">This page failed: {String(failure)}</Notice>;
+  if (failure !== undefined)
+    return <Notice tone="bad">This page failed: {String(failure)}. Reload it, or open another page.</Notice>;
   if (section === 'cluster') return <ClusterPage live={cluster} />;
   if (section === 'nodes')
     return name === undefined ? <ClusterPage live={cluster} /> : <NodePage id={name} tab={tab} live={cluster} />;
@@ -71,7 +72,7 @@ function Page({ me, cluster }: Shared): VNode {
   if (section === 'connections') return <ConnectionsPage />;
   if (section === 'users') return name === undefined ? <UsersPage /> : <UserPage name={name} tab={tab} />;
   if (section === 'quotas') return <QuotasPage />;
-  if (section === 'doctor') return <DoctorPage />;
+  if (section === 'doctor') return <DoctorPage cluster={cluster} />;
   if (section === 'definitions') return <DefinitionsPage />;
   if (section === 'api') return <ApiPage />;
   if (section === 'chaos' && me.faultController !== null) return <ChaosPage controller={me.faultController} />;
@@ -86,16 +87,20 @@ function Page({ me, cluster }: Shared): VNode {
 
 function Account({ me }: Pick<Shared, 'me'>): VNode | null {
   if (!me.canSignIn) return null;
-  if (me.principal === 'User:ANONYMOUS')
+  const name = visible(me.principal.slice('User:'.length));
+  if (canSignOut())
     return (
-      <button type="button" onClick={() => session.set('signed-out')}>
-        Sign in
+      <button type="button" onClick={() => void signOut()}>
+        Sign out {name}
       </button>
     );
   return (
-    <button type="button" onClick={() => void signOut()}>
-      Sign out {visible(me.principal.slice('User:'.length))}
-    </button>
+    <>
+      {me.principal !== ANONYMOUS && <span class="wrap">Signed in as {name}</span>}
+      <button type="button" onClick={() => session.set('signed-out')}>
+        {me.principal === ANONYMOUS ? 'Sign in' : 'Switch user'}
+      </button>
+    </>
   );
 }
 
@@ -177,6 +182,14 @@ function Frame({ me }: Pick<Shared, 'me'>): VNode {
 
 export function App({ problem }: { problem?: string }): VNode {
   const me = useStore(session);
-  if (me === null) return <main>{problem !== undefined && <Notice tone="bad">{problem}</Notice>}</main>;
-  return me === 'signed-out' ? <SignInPage /> : <Frame me={me} />;
+  /** A session without a token never ends, so its user can return to it. */
+  const tokenless = useRef<Api<'Session'> | null>(null);
+  if (me !== null && me !== 'signed-out') tokenless.current = canSignOut() ? null : me;
+  const back = tokenless.current;
+  if (me === null) return <main>{problem !== undefined && <Notice tone="bad">{problem}; trying again</Notice>}</main>;
+  return me === 'signed-out' ? (
+    <SignInPage onCancel={back === null ? undefined : () => session.set(back)} />
+  ) : (
+    <Frame me={me} />
+  );
 }

@@ -37,6 +37,7 @@ function Add({ principal }: { principal: string | undefined }): VNode {
       name: fields('name') || (fields('resourceType') === 'cluster' ? CLUSTER_NAME : ''),
       host: fields('host') || '*',
     };
+    if (body.name === '') throw new Error('Enter a resource name, or * for all.');
     await send(apiUrl(['acls']), { method: 'POST', body });
     return 'Added the ACL';
   };

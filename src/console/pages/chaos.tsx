@@ -1,18 +1,19 @@
 /** The chaos panel. It talks only to the fault controller of `flotilla up --chaos`, so it outlives the node that served it. */
 import type { VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { Badge, Card, Empty, Heading, Loaded, NodeLink, Notice, Stat } from '../parts/basics.tsx';
 import type { Tone } from '../parts/basics.tsx';
 import { Chart } from '../parts/chart.tsx';
-import { Action, announce } from '../parts/dialog.tsx';
+import { Action } from '../parts/dialog.tsx';
 import { NodeMap } from '../parts/node-map.tsx';
 import type { MapLink } from '../parts/node-map.tsx';
+import { announce } from '../parts/result.tsx';
 import { Table } from '../parts/table.tsx';
 import { Moments } from '../parts/timeline.tsx';
-import { request } from '../state/api.ts';
+import { apiUrl, request } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
 import { count, short } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
-import { Store, useStore } from '../state/store.ts';
 
 interface Load {
   readonly running: boolean;
@@ -22,6 +23,8 @@ interface Load {
   readonly lost: number;
   readonly duplicates: number;
   readonly failed: number;
+  readonly error: string | null;
+  readonly verification: 'none' | 'running' | 'done' | { readonly error: string };
   readonly partitions: readonly {
     readonly partition: number;
     readonly leader: number | null;
@@ -56,9 +59,6 @@ const POLL_MS = 300;
 const SLOW_MS = 300;
 const STATE_TONES = { running: 'ok', starting: 'warn', paused: 'warn', down: 'bad' } as const;
 const EVENT_TONES: Readonly<Record<string, Tone>> = { fault: 'bad', election: 'info' };
-
-/** The state of "Stop and verify". It outlives the page, as the request does. */
-const verification = new Store<'running' | 'done' | Error | null>(null);
 
 function hasFault({ faults }: FaultState, node: number, ...kinds: readonly string[]): boolean {
   return faults.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
@@ -100,7 +100,8 @@ function Button({
   disabled?: boolean;
   primary?: boolean;
 }): VNode {
-  const run = (): void => void onClick().catch((error: Error) => announce(`${label} failed: ${error.message}`));
+  const run = (): void =>
+    void onClick().catch((error: Error) => announce({ outcome: 'failed', text: `${label}: ${error.message}` }));
   return (
     <button type="button" class={primary ? 'primary' : undefined} disabled={disabled} onClick={run}>
       {label}
@@ -149,16 +150,21 @@ function NodeFaults({
 }
 
 function Verification({ load }: { load: Load | null }): VNode | null {
-  const state = useStore(verification);
+  if (load === null) return null;
+  const state = load.verification;
   if (state === 'running')
     return (
       <Notice tone="info">
         Verifying: the whole topic is being read again. Until that ends, Readable can be below Acknowledged.
       </Notice>
     );
-  if (state === null || load === null || load.running) return null;
-  if (state instanceof Error)
-    return <Notice tone="bad">Not verified: {state.message}. Heal the faults, then verify again.</Notice>;
+  if (state === 'none' && load.error !== null)
+    return (
+      <Notice tone="warn">The load no longer reads its records back: {load.error}. Verify it to count them.</Notice>
+    );
+  if (state === 'none') return load.running ? null : <Notice tone="warn">Not verified yet.</Notice>;
+  if (state !== 'done')
+    return <Notice tone="bad">Not verified: {state.error}. Heal the faults, then verify again.</Notice>;
   return (
     <Notice tone={load.lost + load.duplicates === 0 ? 'ok' : 'bad'}>
       Verified: {count(load.readable)} of {count(load.acknowledged)} acknowledged records were read back.
@@ -174,8 +180,8 @@ function Counter({ load }: { load: Load | null }): VNode {
       <Stat
         label="Lost"
         value={count(load?.lost)}
-        tone={load === null ? 'plain' : load.lost === 0 ? 'ok' : 'bad'}
-        note="acknowledged, then missing"
+        tone={load?.lost ? 'bad' : load?.verification === 'done' ? 'ok' : 'plain'}
+        note={load?.verification === 'done' ? 'acknowledged, then missing' : 'in what has been read so far'}
       />
       <Stat
         label="Duplicates"
@@ -210,27 +216,25 @@ function Workload({ load }: { load: Load | null }): VNode {
   );
 }
 
-function LoadButtons({ isLoading, send }: { isLoading: boolean; send: Send }): VNode {
-  const verified = useStore(verification);
-  const verify = (): Promise<void> => {
-    verification.set('running');
-    return send('stop-load').then(
-      () => verification.set('done'),
-      (error: Error) => verification.set(error),
-    );
-  };
-  const start = (): Promise<void> => send('start-load').then(() => verification.set(null));
+function LoadButtons({ load, send }: { load: Load | null; send: Send }): VNode {
+  const verify = (): Promise<unknown> => send('stop-load');
+  if (load?.verification === 'running') return <Button label="Verifying…" primary disabled onClick={verify} />;
+  if (load?.running === true) return <Button label="Stop and verify" primary onClick={verify} />;
   return (
     <>
-      {verified instanceof Error && !isLoading && <Button label="Verify again" onClick={verify} />}
-      <Button
-        label={verified === 'running' ? 'Verifying…' : isLoading ? 'Stop and verify' : 'Start load'}
-        primary
-        disabled={verified === 'running'}
-        onClick={isLoading ? verify : start}
-      />
+      {load !== null && <Button label={load.verification === 'none' ? 'Verify' : 'Verify again'} onClick={verify} />}
+      <Button label="Start load" primary onClick={() => send('start-load')} />
     </>
   );
+}
+
+/** A restarted `up` has another port and token, and only a new page's content security policy allows that port. */
+function useRestartedController(token: string, isFailing: boolean): void {
+  const { data } = useLive<Api<'Session'>>(isFailing ? apiUrl(['session']) : null);
+  const isReplaced = data !== null && data.faultController?.token !== token;
+  useEffect(() => {
+    if (isReplaced) location.reload();
+  }, [isReplaced]);
 }
 
 export function ChaosPage({
@@ -240,8 +244,19 @@ export function ChaosPage({
 }): VNode {
   const authorization = `Bearer ${token}`;
   const live = useLive<FaultState>(`${url}/v1/state`, POLL_MS, { authorization });
+  useRestartedController(token, live.error !== null);
   const send: Send = (action, body = {}) =>
     request(`${url}/v1/${action}`, { method: 'POST', body, authorization }).finally(live.reload);
+  if (live.error !== null)
+    return (
+      <>
+        <Heading title="Chaos" />
+        <Notice tone="bad">
+          The fault controller {live.error.status === 0 ? 'does not respond' : `refuses: ${live.error.message}`}. This
+          panel returns when <code>flotilla up --chaos</code> runs again.
+        </Notice>
+      </>
+    );
   return (
     <>
       <Heading
@@ -252,39 +267,51 @@ export function ChaosPage({
           </Badge>
         ))}
       >
-        <Button label="Heal everything" onClick={() => send('heal', { start: true })} />
-        <LoadButtons isLoading={live.data?.load?.running === true} send={send} />
+        {live.data && (
+          <>
+            <Button label="Heal everything" onClick={() => send('heal', { start: true })} />
+            <LoadButtons load={live.data.load} send={send} />
+          </>
+        )}
       </Heading>
       <Loaded live={live}>
         {(state) => (
           <>
-            <Verification load={state.load} />
-            <Counter load={state.load} />
             <div class="columns">
               <Card title="Map">
                 <FaultMap state={state} />
-              </Card>
-              <Card title="Events">
-                <Moments
-                  moments={state.events
-                    .toReversed()
-                    .map(({ at, kind, text }) => ({ time: at, tone: EVENT_TONES[kind] ?? 'plain', text }))}
-                  empty="Break something."
-                />
               </Card>
               <Card title="Faults">
                 <Table
                   rows={state.nodes}
                   keyOf={({ id }) => id}
                   columns={[
-                    { title: 'Node', cell: ({ id }) => <NodeLink node={id} /> },
                     {
-                      title: 'State',
+                      title: 'Node',
                       kind: 'wide',
-                      cell: (node) => <Badge tone={STATE_TONES[node.state]}>{node.state}</Badge>,
+                      cell: (node) => (
+                        <div>
+                          <NodeLink node={node.id} />
+                          <small>
+                            <Badge tone={STATE_TONES[node.state]}>{node.state}</Badge>
+                          </small>
+                        </div>
+                      ),
                     },
                     { title: '', cell: (node) => <NodeFaults state={state} node={node} send={send} /> },
                   ]}
+                />
+              </Card>
+            </div>
+            <Counter load={state.load} />
+            <Verification load={state.load} />
+            <div class="columns">
+              <Card title="Events">
+                <Moments
+                  moments={state.events
+                    .toReversed()
+                    .map(({ at, kind, text }) => ({ time: at, tone: EVENT_TONES[kind] ?? 'plain', text }))}
+                  empty="Break something."
                 />
               </Card>
               <Card title="Load">

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { AutopilotCard } from '../parts/autopilot.tsx';
 import { Badge, Card, Heading, Loaded, Meter, NodeLink, NodeLinks, Notice, Stat } from '../parts/basics.tsx';
 import type { Tone } from '../parts/basics.tsx';
+import { Amount, amountText, FigureStat } from '../parts/figure.tsx';
 import { HealthBadge, HealthNotice, useOutdated } from '../parts/health.tsx';
 import { NodeMap } from '../parts/node-map.tsx';
 import type { MapLink } from '../parts/node-map.tsx';
@@ -12,7 +13,9 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { byteRate, bytes, count, counted, duration, roundTrip, short, visible } from '../state/format.ts';
+import { figureOf, partOf } from '../state/figure.ts';
+import type { Figure } from '../state/figure.ts';
+import { byteRate, bytes, count, counted, duration, rate, roundTrip, short, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import type { Live } from '../state/live.ts';
 
@@ -31,10 +34,18 @@ export function stateOf({ live, fenced, leaving, demotion }: Node): readonly [st
   return fenced ? ['fenced', 'warn'] : leaving ? ['stopping', 'warn'] : ['up', 'ok'];
 }
 
-export function lagOf({ nodes }: Cluster, node: number): number {
-  return nodes
-    .flatMap(({ live }) => live?.peers ?? [])
-    .reduce((sum, peer) => sum + (peer.node === node ? peer.lag : 0), 0);
+/** A figure that is made of what these nodes report. */
+function reportedBy<Value>(nodes: readonly Node[], value: Value | null): Figure<Value> {
+  const silent = nodes.filter(({ live }) => live === null).map(({ node }) => node);
+  return figureOf(value, 'incomplete', silent.length > 0 && `no response from node ${silent.join(', ')}`);
+}
+
+const serving = ({ nodes }: Cluster): readonly Node[] => nodes.filter(({ fenced }) => !fenced);
+
+export function lagOf(cluster: Cluster, { node, live: own }: Node): Figure {
+  const peers = cluster.nodes.flatMap(({ live }) => live?.peers ?? []);
+  const lag = peers.reduce((sum, peer) => sum + (peer.node === node ? peer.lag : 0), 0);
+  return own === null ? { value: null, caveat: null } : reportedBy(serving(cluster), lag);
 }
 
 function linkOf({ nodes }: Cluster, one: number, other: number): MapLink {
@@ -121,7 +132,7 @@ function Nodes({ cluster }: { cluster: Cluster }): VNode {
         },
         { title: 'Leaders', kind: 'number', cell: ({ leaders }) => count(leaders) },
         { title: 'Replicas', kind: 'number', cell: ({ replicas }) => count(replicas) },
-        { title: 'Replica lag', kind: 'number', cell: ({ node, live }) => count(live && lagOf(cluster, node)) },
+        { title: 'Replica lag', kind: 'number', cell: (node) => <Amount of={lagOf(cluster, node)} /> },
         { title: 'Clients', kind: 'number', cell: ({ live }) => count(live?.connections) },
         { title: 'In', kind: 'number', cell: ({ live }) => byteRate(live?.rates.bytesIn) },
         { title: 'Data', kind: 'number', cell: ({ live }) => bytes(live?.bytes) },
@@ -175,17 +186,63 @@ function Moves({ cluster }: { cluster: Cluster }): VNode {
   );
 }
 
-export function clusterRates({ nodes }: Cluster): Api<'Rates'> {
-  const sum = (rate: keyof Api<'Rates'>): number =>
-    nodes.reduce((total, { live }) => total + (live?.rates[rate] ?? 0), 0);
-  return { recordsIn: sum('recordsIn'), bytesIn: sum('bytesIn'), bytesOut: sum('bytesOut') };
+export function clusterRates(cluster: Cluster): Figure<Api<'Rates'>> {
+  const sum = (name: keyof Api<'Rates'>): number =>
+    cluster.nodes.reduce((total, { live }) => total + (live?.rates[name] ?? 0), 0);
+  return reportedBy(serving(cluster), {
+    recordsIn: sum('recordsIn'),
+    bytesIn: sum('bytesIn'),
+    bytesOut: sum('bytesOut'),
+  });
 }
 
-function Overview({ cluster }: { cluster: Cluster }): VNode {
+function Figures({ cluster }: { cluster: Cluster }): VNode {
   const { nodes, controller, leaderless, underReplicated, toleratedFailures } = cluster;
   const rates = clusterRates(cluster);
   const isUnknown = useOutdated() !== null || cluster.health.state === 'unknown';
   const up = nodes.filter((node) => stateOf(node)[1] === 'ok').length;
+  const stored = nodes.reduce((sum, { live }) => sum + (live?.bytes ?? 0), 0);
+  return (
+    <div class="stats">
+      <Stat
+        label={isUnknown ? 'Nodes reached' : 'Nodes up'}
+        value={`${isUnknown ? nodes.filter(({ live }) => live !== null).length : up} of ${nodes.length}`}
+        tone={up < nodes.length ? 'warn' : 'plain'}
+        note={
+          isUnknown
+            ? `by node ${cluster.node}`
+            : `tolerates ${counted(Math.max(0, toleratedFailures), hasWorkers(cluster) ? 'machine failure' : 'failure')}`
+        }
+      />
+      <Stat
+        label="Controller"
+        value={controller === null ? 'none' : <NodeLink node={controller} />}
+        tone={controller === null ? 'bad' : 'plain'}
+        note={`term ${cluster.metadataTerm}`}
+      />
+      <Stat label="Partitions" value={count(cluster.partitions)} note={`in ${counted(cluster.topics, 'topic')}`} />
+      <FigureStat
+        label="Under-replicated"
+        of={
+          isUnknown
+            ? figureOf<number>(null, 'incomplete', 'the metadata may be out of date')
+            : reportedBy(serving(cluster), underReplicated)
+        }
+        note={`${count(leaderless)} leaderless`}
+      />
+      <FigureStat
+        label="Records in"
+        of={partOf(rates, 'recordsIn')}
+        format={rate}
+        note={amountText({ of: partOf(rates, 'bytesIn'), format: byteRate })}
+      />
+      <FigureStat label="Stored" of={reportedBy(nodes, stored)} format={bytes} note="with all replicas" />
+    </div>
+  );
+}
+
+function Overview({ cluster }: { cluster: Cluster }): VNode {
+  const { nodes, controller } = cluster;
   return (
     <>
       <HealthNotice of={cluster.health} />
@@ -196,36 +253,7 @@ function Overview({ cluster }: { cluster: Cluster }): VNode {
             {visible(line)}
           </Notice>
         ))}
-      <div class="stats">
-        <Stat
-          label={isUnknown ? 'Nodes reached' : 'Nodes up'}
-          value={`${isUnknown ? nodes.filter(({ live }) => live !== null).length : up} of ${nodes.length}`}
-          tone={up < nodes.length ? 'warn' : 'plain'}
-          note={
-            isUnknown
-              ? `by node ${cluster.node}`
-              : `tolerates ${counted(Math.max(0, toleratedFailures), hasWorkers(cluster) ? 'machine failure' : 'failure')}`
-          }
-        />
-        <Stat
-          label="Controller"
-          value={controller === null ? 'none' : <NodeLink node={controller} />}
-          tone={controller === null ? 'bad' : 'plain'}
-          note={`term ${cluster.metadataTerm}`}
-        />
-        <Stat label="Partitions" value={count(cluster.partitions)} note={`in ${counted(cluster.topics, 'topic')}`} />
-        <Stat
-          label="Under-replicated"
-          value={isUnknown ? 'unknown' : count(underReplicated)}
-          note={isUnknown ? 'leaderless: unknown' : `${count(leaderless)} leaderless`}
-        />
-        <Stat label="Records in" value={`${short(rates.recordsIn)}/s`} note={byteRate(rates.bytesIn)} />
-        <Stat
-          label="Stored"
-          value={bytes(nodes.reduce((sum, { live }) => sum + (live?.bytes ?? 0), 0))}
-          note="with all replicas"
-        />
-      </div>
+      <Figures cluster={cluster} />
       <div class="columns">
         <Card title="Map">
           <ClusterMap cluster={cluster} />
@@ -235,7 +263,7 @@ function Overview({ cluster }: { cluster: Cluster }): VNode {
         </Card>
       </div>
       {cluster.reassignments > 0 && <Moves cluster={cluster} />}
-      <Traffic id="cluster" rates={rates} sample={cluster} />
+      <Traffic id="cluster" rates={clusterRates(cluster)} sample={cluster} />
       <Card title="Nodes">
         <Nodes cluster={cluster} />
       </Card>

@@ -21,15 +21,17 @@ const traffic = (messages: number, bytes: number): VNode => (
   </div>
 );
 
-function Close({ id, address }: Connection): VNode {
+function Close({ id, address, node }: Connection): VNode {
   const close: Submit = async (fields, send) => {
     const body = { ids: [id], reason: fields('reason') || undefined };
-    const { closed } = await send<Api<'ClosedConnections'>>(apiUrl(['connections', 'close']), {
+    const { closed, missingNodes } = await send<Api<'ClosedConnections'>>(apiUrl(['connections', 'close']), {
       method: 'POST',
       body,
     });
-    if (closed.length === 0) throw new Error('The connection is already closed, or its node did not respond.');
-    return `Closed the connection from ${address}`;
+    if (closed.length > 0) return `Closed the connection from ${address}`;
+    if (missingNodes.includes(node))
+      throw new Error(`Node ${node} did not respond. Try again, or see the Cluster page.`);
+    return { outcome: 'unchanged', text: `the connection from ${address} was already closed` };
   };
   return (
     <Action label="Close" title={`Close the connection from ${address}`} danger submit="Close it" onSubmit={close}>
@@ -78,9 +80,14 @@ export function ConnectionList({ query, empty }: { query: Query; empty: string }
   const live = useLive<Api<'Connections'>>(apiUrl(['connections'], { ...query, offset: useOffset() }), 2000);
   return (
     <Loaded live={live}>
-      {({ connections, total }) => (
+      {({ connections, total, missingNodes }) => (
         <>
-          <Table rows={connections} columns={COLUMNS} keyOf={({ id }) => id} empty={empty} />
+          <Table
+            rows={connections}
+            columns={COLUMNS}
+            keyOf={({ id }) => id}
+            empty={missingNodes.length === 0 ? empty : 'None on the nodes that responded.'}
+          />
           <Pager total={total} />
         </>
       )}

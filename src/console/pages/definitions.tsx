@@ -1,93 +1,111 @@
 /** Export and import of definitions, and the list of ACLs. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import { Badge, Heading } from '../parts/basics.tsx';
-import { Action, announce } from '../parts/dialog.tsx';
-import type { Submit } from '../parts/dialog.tsx';
+import { useRef } from 'preact/hooks';
+import { Badge, Heading, Notice } from '../parts/basics.tsx';
+import { Action } from '../parts/dialog.tsx';
+import type { Preview, Send } from '../parts/dialog.tsx';
 import { download } from '../parts/payload.tsx';
+import { announce } from '../parts/result.tsx';
+import type { Result } from '../parts/result.tsx';
 import { Table } from '../parts/table.tsx';
-import { apiUrl, request } from '../state/api.ts';
-import type { Api, RequestError } from '../state/api.ts';
+import { apiUrl, request, RequestError } from '../state/api.ts';
+import type { Api, RequestOptions } from '../state/api.ts';
 import { counted, visible } from '../state/format.ts';
+import { jsonOf } from '../state/input.ts';
 import { Acls } from './acls.tsx';
 
 type Results = Api<'Imported'>['results'];
 
+const ROWS_MAX = 500;
+const FAILURES_NAMED_MAX = 3;
+
+const isChange = ({ action, error }: Results[number]): boolean =>
+  error === null && (action === 'create' || action === 'update');
 const urgency = ({ action, error }: Results[number]): number => (error !== null ? 2 : Number(action === 'skip'));
 
 function Changes({ results }: { results: Results }): VNode {
   const changed = results.filter(({ action, error }) => action !== 'unchanged' || error !== null);
   return (
-    <Table
-      rows={changed.sort((left, right) => urgency(right) - urgency(left)).slice(0, 500)}
-      keyOf={(row) => results.indexOf(row)}
-      empty="The cluster already has all of these definitions."
-      columns={[
-        {
-          title: 'Action',
-          cell: ({ action, kind, error }) => (
-            <Badge tone={error !== null ? 'bad' : action === 'skip' ? 'warn' : 'info'}>
-              {error === null ? action : 'refused:'} {kind}
-            </Badge>
-          ),
-        },
-        {
-          title: 'Item',
-          kind: 'wide',
-          cell: ({ name, changes, error }) => (
-            <div class="wrap">
-              {visible(name)}
-              <small>{visible(error ?? changes.join('\n'))}</small>
-            </div>
-          ),
-        },
-      ]}
-    />
+    <>
+      <Table
+        rows={changed.sort((left, right) => urgency(right) - urgency(left)).slice(0, ROWS_MAX)}
+        keyOf={(row) => results.indexOf(row)}
+        empty="The cluster already has all of these definitions."
+        columns={[
+          {
+            title: 'Action',
+            cell: ({ action, kind, error }) => (
+              <Badge tone={error !== null ? 'bad' : action === 'skip' ? 'warn' : 'info'}>
+                {error === null ? action : 'refused:'} {kind}
+              </Badge>
+            ),
+          },
+          {
+            title: 'Item',
+            kind: 'wide',
+            cell: ({ name, changes, error }) => (
+              <div class="wrap">
+                {visible(name)}
+                <small>{visible(error ?? changes.join('\n'))}</small>
+              </div>
+            ),
+          },
+        ]}
+      />
+      {changed.length > ROWS_MAX && <p>And {counted(changed.length - ROWS_MAX, 'more item')}.</p>}
+    </>
   );
 }
 
+async function runImport(send: Send, url: string, options: RequestOptions): Promise<string | Result> {
+  const { results } = await send<Api<'Imported'>>(url, options).catch((error: unknown) => {
+    const body = error instanceof RequestError ? (error.body as Partial<Api<'Imported'>> | null) : null;
+    if (body?.dryRun !== false) throw error;
+    return body as Api<'Imported'>;
+  });
+  const applied = `Applied ${counted(results.filter(isChange).length, 'change')}`;
+  const failed = results.filter(({ error }) => error !== null);
+  if (failed.length === 0) return applied;
+  const reasons = failed.slice(0, FAILURES_NAMED_MAX).map(({ kind, name, error }) => `${kind} ${name}: ${error}`);
+  const text = `${applied}, and ${counted(failed.length, 'item')} failed, such as ${reasons.join('; ')}`;
+  return { outcome: results.some(isChange) ? 'partial' : 'failed', text };
+}
+
 function Import(): VNode {
-  const [file, setFile] = useState<File | undefined>(undefined);
-  const [preview, setPreview] = useState<Results | null>(null);
-  const submit: Submit = async (fields, send) => {
-    const body: unknown = JSON.parse((await file?.text()) ?? '');
-    const imported = await send<Api<'Imported'>>(
-      apiUrl(['definitions'], {
-        dryRun: preview === null,
-        users: fields('users') !== '',
-        parameters: fields('parameters') !== '',
-      }),
-      {
-        method: 'POST',
-        body,
-      },
-    ).catch((error: RequestError) => {
-      setPreview(
-        (error.body as Partial<Api<'Imported'>> | null)?.results?.filter((each) => each.error !== null) ?? null,
-      );
-      throw error;
-    });
-    setPreview(imported.results);
-    return imported.dryRun
-      ? null
-      : `Applied ${counted(imported.results.filter(({ action }) => action === 'create' || action === 'update').length, 'change')}`;
+  const file = useRef<HTMLInputElement>(null);
+  const preview: Preview = async (fields, send) => {
+    const text = (await file.current?.files?.[0]?.text()) ?? '';
+    const options = { method: 'POST', body: jsonOf('The file', text, 'Choose an export of Flotilla or RabbitMQ.') };
+    const query = {
+      users: fields('users') !== '',
+      parameters: fields('parameters') !== '',
+      acls: String(fields('withoutAcls') === ''),
+    };
+    const {
+      results,
+      instance = '',
+      allOrNothing,
+    } = await send<Api<'Imported'>>(apiUrl(['definitions'], { ...query, dryRun: true }), options);
+    const isRefused = allOrNothing === true && results.some(({ error }) => error !== null);
+    return {
+      view: (
+        <>
+          {isRefused && (
+            <Notice tone="bad">This file is imported whole or not at all. Fix or leave out what is refused.</Notice>
+          )}
+          <Changes results={results} />
+        </>
+      ),
+      apply:
+        isRefused || !results.some(isChange)
+          ? null
+          : (post) => runImport(post, apiUrl(['definitions'], query), { ...options, instances: [instance] }),
+    };
   };
   return (
-    <Action
-      label="Import"
-      title="Import definitions"
-      submit={preview === null ? 'Preview' : 'Apply'}
-      onSubmit={submit}
-      onEdit={() => setPreview(null)}
-    >
+    <Action label="Import" title="Import definitions" submit="Apply" onPreview={preview}>
       <p>An import creates and updates. It deletes nothing. The file is an export of Flotilla or RabbitMQ.</p>
-      <input
-        type="file"
-        aria-label="Definitions file"
-        accept=".json"
-        required
-        onChange={(event) => setFile(event.currentTarget.files?.[0])}
-      />
+      <input type="file" aria-label="Definitions file" accept=".json" required ref={file} />
       <label class="toggle">
         <input type="checkbox" name="users" />
         Also import RabbitMQ's users and permissions
@@ -96,7 +114,10 @@ function Import(): VNode {
         <input type="checkbox" name="parameters" />
         Also import RabbitMQ's operator policies, limits and other parameters
       </label>
-      {preview && <Changes results={preview} />}
+      <label class="toggle">
+        <input type="checkbox" name="withoutAcls" />
+        Leave out the ACLs
+      </label>
     </Action>
   );
 }
@@ -106,7 +127,10 @@ async function exportDefinitions(): Promise<void> {
   download('flotilla-definitions.json', `${JSON.stringify(file, null, 2)}\n`);
   const omitted = file.omittedSchedules?.length ?? 0;
   if (omitted > 0)
-    announce(`The export lacks the schedules of ${counted(omitted, 'queue')}: see omittedSchedules in it`);
+    announce({
+      outcome: 'partial',
+      text: `the export lacks the schedules of ${counted(omitted, 'queue')}; see omittedSchedules in it`,
+    });
 }
 
 export function DefinitionsPage(): VNode {
@@ -117,7 +141,11 @@ export function DefinitionsPage(): VNode {
         <button
           type="button"
           class="primary"
-          onClick={() => void exportDefinitions().catch((error: Error) => announce(`Export failed: ${error.message}`))}
+          onClick={() =>
+            void exportDefinitions().catch((error: Error) =>
+              announce({ outcome: 'failed', text: `Export: ${error.message}` }),
+            )
+          }
         >
           Export
         </button>

@@ -1,7 +1,7 @@
 /** Exchanges, bindings, policies and virtual hosts, one tab each, and the bindings of one queue. */
 import type { ComponentChildren, VNode } from 'preact';
 import { Badge, Card, Empty, Heading, Loaded, Notice, Tabs } from '../parts/basics.tsx';
-import { Action, Field, numberOf } from '../parts/dialog.tsx';
+import { Action, Field } from '../parts/dialog.tsx';
 import type { Fields, Send, Submit } from '../parts/dialog.tsx';
 import { Subject } from '../parts/subject.tsx';
 import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
@@ -9,6 +9,7 @@ import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api, Query } from '../state/api.ts';
 import { clipped, count, visible } from '../state/format.ts';
+import { jsonOf, numberOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
 import { PublishToExchange } from './exchange-publish.tsx';
@@ -184,13 +185,8 @@ const COLUMNS: { readonly [Tab in keyof Rows]: readonly Column<Rows[Tab]>[] } = 
   ],
 };
 
-function jsonOf(label: string, text: string): unknown {
-  try {
-    return JSON.parse(text.trim() || '{}');
-  } catch (error) {
-    throw new Error(`${label} must be a JSON object: ${String(error)}`, { cause: error });
-  }
-}
+const tableOf = (label: string, text: string): unknown =>
+  jsonOf(`The field ${label}`, text.trim() || '{}', 'Write an object with quoted keys, such as {"key": "value"}.');
 
 interface Filter {
   readonly vhost?: string | undefined;
@@ -254,7 +250,7 @@ const CREATIONS: Readonly<Record<keyof Rows, Creation>> = {
     body: (fields) => ({
       name: fields('name'),
       type: fields('type') || 'direct',
-      arguments: jsonOf('Arguments', fields('arguments')),
+      arguments: tableOf('Arguments', fields('arguments')),
     }),
   },
   bindings: {
@@ -273,7 +269,7 @@ const CREATIONS: Readonly<Record<keyof Rows, Creation>> = {
       destination: fields('destination'),
       destinationType: fields('type') || 'queue',
       routingKey: fields('key'),
-      arguments: jsonOf('Arguments', fields('arguments')),
+      arguments: tableOf('Arguments', fields('arguments')),
     }),
   },
   policies: {
@@ -289,7 +285,7 @@ const CREATIONS: Readonly<Record<keyof Rows, Creation>> = {
       pattern: fields('pattern'),
       applyTo: fields('target') || 'all',
       priority: numberOf(fields('priority')),
-      definition: jsonOf('Definition', fields('definition')),
+      definition: tableOf('Definition', fields('definition')),
     }),
   },
   vhosts: {
@@ -398,6 +394,12 @@ export function ExchangesPage({ name }: { name: string | undefined }): VNode {
         <Create tab={tab} vhost={vhost} source={source} />
       </Heading>
       <Tabs base={['exchanges']} query={{ vhost }} tabs={TABS} current={tab} />
+      {tab === 'policies' && (
+        <p class="muted">
+          Policies cover exchanges, and the queues that were declared over AMQP or STOMP or imported as such. For any
+          other queue, such as one that was created here, use its Policy tab.
+        </p>
+      )}
       {source !== undefined && <MissingExchange vhost={vhost} name={source} />}
       <List
         tab={tab}

@@ -1,10 +1,10 @@
 /** One consumer group: its lag, members and rebalances, and the offset reset with its preview. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { Card, Heading, Loaded, Meter, NodeLink, Stat, Tabs, Badge } from '../parts/basics.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { Action, Field } from '../parts/dialog.tsx';
-import type { Submit } from '../parts/dialog.tsx';
+import type { Preview, Submit } from '../parts/dialog.tsx';
+import { FigureStat } from '../parts/figure.tsx';
 import { PastWrites } from '../parts/past-writes.tsx';
 import { labelOf, QueueLink } from '../parts/queue-name.tsx';
 import { Subject } from '../parts/subject.tsx';
@@ -12,7 +12,10 @@ import { PagedTable, Table } from '../parts/table.tsx';
 import { Moments } from '../parts/timeline.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { figure, figureOf, whole } from '../state/figure.ts';
+import type { Figure } from '../state/figure.ts';
 import { clipped, count, counted, duration, short, visible } from '../state/format.ts';
+import { listOf, timeOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { go, link } from '../state/router.ts';
 import { GroupState } from './groups.tsx';
@@ -21,49 +24,71 @@ type Group = Api<'Group'>;
 
 const TABS = ['lag', 'members', 'rebalances'];
 const TOPICS_CHARTED = 3;
+const PREVIEW_ROWS_MAX = 200;
 const partitionKey = ({ topic, partition }: { topic: string; partition: number }): string => `${topic}-${partition}`;
 
+function NewOffsets({ offsets }: Pick<Api<'Sought'>, 'offsets'>): VNode {
+  const hidden = offsets.length - PREVIEW_ROWS_MAX;
+  return (
+    <>
+      <Table
+        rows={offsets.slice(0, PREVIEW_ROWS_MAX)}
+        keyOf={partitionKey}
+        columns={[
+          { title: 'Partition', kind: 'wide', cell: (row) => visible(`${labelOf(row)}-${row.partition}`) },
+          { title: 'Now', kind: 'number', cell: ({ previous }) => count(previous) },
+          { title: 'New', kind: 'number', cell: ({ offset }) => <b>{count(offset)}</b> },
+          { title: 'Lag then', kind: 'number', cell: ({ lag }) => count(lag) },
+        ]}
+      />
+      {hidden > 0 && <p>And {counted(hidden, 'more partition')}.</p>}
+      {offsets.some(({ clamped }) => clamped) && <p>An offset outside a log was moved to its nearest end.</p>}
+    </>
+  );
+}
+
 function ResetOffsets({ group }: { group: string }): VNode {
-  const [preview, setPreview] = useState<Api<'Sought'> | null>(null);
-  const seek: Submit = async (fields, send) => {
-    const partitions = fields('partitions').split(/[ ,]+/).filter(Boolean).map(Number);
+  const url = apiUrl(['groups', group, 'offsets']);
+  const preview: Preview = async (fields, send) => {
+    const partitions = listOf(fields('partitions'));
+    if (partitions.some((each) => !/^\d+$/.test(each)))
+      throw new Error('Partitions: write their numbers, such as 0, 2.');
     const body = {
-      to: fields('to').trim(),
+      to: timeOf(fields('to')),
       topic: fields('topic').trim() || undefined,
-      ...(partitions.length > 0 && { partitions }),
-      dryRun: preview === null,
+      ...(partitions.length > 0 && { partitions: partitions.map(Number) }),
+      dryRun: true,
     };
-    const sought = await send<Api<'Sought'>>(apiUrl(['groups', group, 'offsets']), { method: 'POST', body });
-    setPreview(sought);
-    return sought.dryRun ? null : `Set ${counted(sought.offsets.length, 'offset')}`;
+    const sought = await send<Api<'Sought'>>(url, { method: 'POST', body });
+    const offsets = sought.offsets.map(({ topic, partition, offset, previous }) => ({
+      topic,
+      partition,
+      offset,
+      previous,
+    }));
+    const moved = offsets.filter(({ offset, previous }) => offset !== previous).length;
+    return {
+      view: <NewOffsets offsets={sought.offsets} />,
+      async apply(post) {
+        await post(url, { method: 'POST', body: { offsets } });
+        if (moved === 0) return { outcome: 'unchanged', text: 'the group is already at these offsets' };
+        return `Set ${counted(moved, 'offset')}${moved < offsets.length ? `; ${offsets.length - moved} had that value` : ''}`;
+      },
+    };
   };
   return (
-    <Action
-      label="Reset offsets"
-      primary
-      danger={preview !== null}
-      submit={preview === null ? 'Preview' : 'Reset'}
-      onSubmit={seek}
-      onEdit={() => setPreview(null)}
-    >
+    <Action label="Reset offsets" primary danger submit="Reset" onPreview={preview}>
       <p>Stop the group's consumers first. They will skip records or read them again.</p>
-      <Field label="To: beginning, end, an offset, or a time such as -2h" name="to" initial="beginning" required />
+      <Field
+        label="To: beginning, end, an offset, or a time such as -2h or 07:17:32"
+        name="to"
+        initial="beginning"
+        required
+      />
       <div class="row">
         <Field label="Topic" name="topic" hint="all with commits" />
         <Field label="Partitions" name="partitions" hint="all" />
       </div>
-      {preview && (
-        <Table
-          rows={preview.offsets.slice(0, 200)}
-          keyOf={partitionKey}
-          columns={[
-            { title: 'Partition', kind: 'wide', cell: (row) => visible(`${labelOf(row)}-${row.partition}`) },
-            { title: 'Now', kind: 'number', cell: ({ previous }) => count(previous) },
-            { title: 'New', kind: 'number', cell: ({ offset }) => <b>{count(offset)}</b> },
-            { title: 'Lag then', kind: 'number', cell: ({ lag }) => count(lag) },
-          ]}
-        />
-      )}
     </Action>
   );
 }
@@ -81,7 +106,14 @@ function DeleteGroup({ group }: { group: string }): VNode {
   );
 }
 
-function Lag({ group, oldestMs }: { group: Group; oldestMs: number }): VNode {
+/** Of the oldest unread record. */
+function ageOf({ partitions }: Group): Figure {
+  const seconds = partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds ?? 0), 0);
+  const unknown = partitions.filter(({ lagSeconds }) => lagSeconds === null).length;
+  return figureOf(1000 * seconds, 'incomplete', unknown > 0 && `not measured for ${counted(unknown, 'partition')}`);
+}
+
+function Lag({ group }: { group: Group }): VNode {
   const topics = [...new Set(group.partitions.map(({ topic }) => topic))].sort().slice(0, TOPICS_CHARTED);
   const largest = group.partitions.reduce((most, { lag }) => Math.max(most, lag ?? 0), 1);
   const next = ({ topic, partition, offset }: Group['partitions'][number]): string =>
@@ -90,10 +122,20 @@ function Lag({ group, oldestMs }: { group: Group; oldestMs: number }): VNode {
     <>
       <div class="columns">
         <Card title="Lag in records">
-          <Chart id={`lag ${group.group}`} sample={group} format={short} values={{ lag: group.lag }} />
+          <Chart
+            id={`lag ${group.group}`}
+            sample={group}
+            format={short}
+            values={{ lag: whole(figure(group, 'lag')) }}
+          />
         </Card>
         <Card title="Age of the oldest unread record">
-          <Chart id={`age ${group.group}`} sample={group} format={duration} values={{ age: oldestMs }} />
+          <Chart
+            id={`age ${group.group}`}
+            sample={group}
+            format={duration}
+            values={{ age: whole(figure(group, 'lag')) === null ? null : ageOf(group).value }}
+          />
         </Card>
       </div>
       {topics.map((topic) => (
@@ -117,7 +159,7 @@ function Lag({ group, oldestMs }: { group: Group; oldestMs: number }): VNode {
               kind: 'number',
               cell: (row) => (
                 <a href={next(row)} title="Show the next records">
-                  {count(row.offset)}
+                  {row.offset === null ? 'none' : count(row.offset)}
                 </a>
               ),
             },
@@ -206,8 +248,6 @@ function Rebalances({ group }: { group: string }): VNode {
 
 export function GroupPage({ name, tab = 'lag' }: { name: string; tab: string | undefined }): VNode {
   const live = useLive<Group>(apiUrl(['groups', name]));
-  const oldestMs =
-    1000 * (live.data?.partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds ?? 0), 0) ?? 0);
   return (
     <>
       <Heading parent="Groups" title={name} badges={live.data && <GroupState state={live.data.state} />}>
@@ -222,17 +262,17 @@ export function GroupPage({ name, tab = 'lag' }: { name: string; tab: string | u
         {(group) => (
           <>
             <div class="stats">
-              <Stat
+              <FigureStat
                 label="Lag"
-                value={count(group.lag)}
+                of={figure(group, 'lag')}
                 note={`over ${counted(group.partitions.length, 'partition')}`}
               />
-              <Stat label="Behind" value={duration(oldestMs)} note="oldest unread record" />
+              <FigureStat label="Behind" of={ageOf(group)} format={duration} note="oldest unread record" />
               <Stat label="Members" value={count(group.members.length)} note={clipped(group.assignor, 40)} />
               <Stat label="Coordinator" value={<NodeLink node={group.coordinator} />} />
             </div>
             <Tabs base={['groups', name]} tabs={TABS} current={tab} />
-            {tab === 'lag' && <Lag group={group} oldestMs={oldestMs} />}
+            {tab === 'lag' && <Lag group={group} />}
             {tab === 'members' && <Members group={group} />}
             {tab === 'rebalances' && <Rebalances group={name} />}
           </>

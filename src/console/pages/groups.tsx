@@ -2,11 +2,13 @@
 import type { VNode } from 'preact';
 import { Badge, Card, Heading, Loaded, NameLink, NodeLink } from '../parts/basics.tsx';
 import { Sparkline } from '../parts/chart.tsx';
+import { Amount } from '../parts/figure.tsx';
 import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { figure, whole } from '../state/figure.ts';
 import { count } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { usePlace } from '../state/router.ts';
@@ -39,15 +41,12 @@ export const GROUP_COLUMNS: readonly Column<Api<'Groups'>['groups'][number]>[] =
   {
     title: 'Lag',
     kind: 'number',
-    cell: ({ group, topics, lag, error }) => (
+    cell: (row) => (
       <>
-        {error !== null && (
-          <Badge tone="warn" title={error}>
-            incomplete
-          </Badge>
-        )}{' '}
-        <Sparkline id={`group ${group} ${topics.join()}`} sample={topics} value={lag} />
-        <b>{count(lag)}</b>
+        <Sparkline id={`group ${row.group} ${row.topics.join()}`} sample={row} value={whole(figure(row, 'lag'))} />
+        <b>
+          <Amount of={figure(row, 'lag')} />
+        </b>
       </>
     ),
   },
@@ -61,13 +60,19 @@ export function GroupsPage(): VNode {
       <Heading title="Groups" badges={live.data && <Badge>{count(live.data.total)}</Badge>} />
       <Card actions={<SearchBox label="Filter groups" />}>
         <Loaded live={live}>
-          {({ groups, total }) => (
+          {({ groups, total, missingNodes }) => (
             <>
               <Table
                 rows={groups}
                 columns={GROUP_COLUMNS}
                 keyOf={({ group }) => group}
-                empty={search ? 'No group matches.' : 'No consumer groups yet.'}
+                empty={
+                  missingNodes.length > 0
+                    ? 'None on the nodes that responded.'
+                    : search
+                      ? 'No group matches.'
+                      : 'No consumer groups that you may see.'
+                }
               />
               <Pager total={total} />
             </>

@@ -4,12 +4,16 @@ import { Badge, Card, Heading, Loaded, NameLink, Notice, Stat } from '../parts/b
 import type { Tone } from '../parts/basics.tsx';
 import { Action, Field, Select } from '../parts/dialog.tsx';
 import type { Fields, Send, Submit } from '../parts/dialog.tsx';
+import { FigureStat } from '../parts/figure.tsx';
 import { Subject } from '../parts/subject.tsx';
 import { PagedTable, Table } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { clipped, count, time, visible } from '../state/format.ts';
+import { figureOf } from '../state/figure.ts';
+import type { Figure } from '../state/figure.ts';
+import { clipped, count, counted, time, visible } from '../state/format.ts';
+import { listOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { go } from '../state/router.ts';
 
@@ -26,10 +30,14 @@ const TONES: Readonly<Record<Mirror['state'], Tone>> = {
 /** Each status request asks the source. */
 const STATUS_INTERVAL_MS = 3000;
 
-function State({ state, failedTopics }: Mirror): VNode {
+function State({ state, error, failedTopics }: Mirror): VNode {
   return (
     <>
-      <Badge tone={TONES[state]}>{state}</Badge>{' '}
+      {error !== null && state === 'running' ? (
+        <Badge tone="warn">retrying</Badge>
+      ) : (
+        <Badge tone={TONES[state]}>{state}</Badge>
+      )}{' '}
       {failedTopics.length > 0 && <Badge tone="bad">{count(failedTopics.length)} failed</Badge>}
     </>
   );
@@ -39,15 +47,16 @@ async function create(fields: Fields, send: Send): Promise<string> {
   const [name, user, password, ca] = [fields('name'), fields('user'), fields('password'), fields('ca').trim()];
   const body = {
     name,
-    bootstrap: fields('from')
-      .split(',')
-      .map((address) => address.trim()),
+    bootstrap: listOf(fields('from')),
     topics: fields('topics'),
     exclude: fields('exclude') || undefined,
     groups: fields('groups') || undefined,
     sasl: user === '' && password === '' ? undefined : { mechanism: fields('mechanism'), user, password },
     tls: fields('tls') === '' && ca === '' ? undefined : { ca: ca || undefined },
   };
+  if (body.bootstrap.length === 0) throw new Error('Source brokers: enter at least one host:port.');
+  if (body.sasl !== undefined && (user === '' || password === ''))
+    throw new Error('SASL needs both a user and a password.');
   await send(apiUrl(['mirrors']), { method: 'POST', body });
   go(['mirrors', name]);
   return `Created mirror ${name}`;
@@ -93,7 +102,15 @@ export function MirrorsPage(): VNode {
       </p>
       <Card>
         <Loaded live={live}>
-          {({ mirrors }) => <Table rows={mirrors} columns={COLUMNS} keyOf={({ name }) => name} empty="No mirrors." />}
+          {({ mirrors }) => (
+            <Table
+              rows={mirrors}
+              columns={COLUMNS}
+              keyOf={({ name }) => name}
+              empty="No mirrors."
+              detail={({ error }) => error && <Notice tone="warn">{clipped(error, 500)}</Notice>}
+            />
+          )}
         </Loaded>
       </Card>
     </>
@@ -102,13 +119,14 @@ export function MirrorsPage(): VNode {
 
 function Actions({ name, state, failedTopics }: Mirror): VNode {
   const post =
-    (action: string, done: string, bodyOf = (_: Fields) => ({})): Submit =>
-    (fields, send) =>
-      send(apiUrl(['mirrors', name, action]), { method: 'POST', body: bodyOf(fields) }).then(
-        () => `${done} mirror ${name}`,
-      );
-  const remove: Submit = async (fields, send) => {
-    if (fields('name') !== name) throw new Error(`Type ${name} to confirm.`);
+    (action: string, done: string): Submit =>
+    (_, send) =>
+      send(apiUrl(['mirrors', name, action]), { method: 'POST' }).then(() => `${done} mirror ${name}`);
+  const promote: Submit = async (fields, send) => {
+    await send(apiUrl(['mirrors', name, 'promote']), { method: 'POST', body: { force: fields('force') !== '' } });
+    return { outcome: 'waiting', text: `the topics of ${name} become writable when its state is promoted` };
+  };
+  const remove: Submit = async (_, send) => {
     await send(apiUrl(['mirrors', name], { deleteTopics: String(state !== 'promoted') }), { method: 'DELETE' });
     go(['mirrors']);
     return `Deleted mirror ${name}`;
@@ -129,12 +147,7 @@ function Actions({ name, state, failedTopics }: Mirror): VNode {
         </Action>
       )}
       {state !== 'promoted' && (
-        <Action
-          label="Promote"
-          primary
-          submit="Promote it"
-          onSubmit={post('promote', 'Promoting', (fields) => ({ force: fields('force') !== '' }))}
-        >
+        <Action label="Promote" primary submit="Promote it" onSubmit={promote}>
           <p>
             At lag 0, copying ends for good and the topics become writable. Stop the source's clients first: it is not
             fenced.
@@ -145,13 +158,19 @@ function Actions({ name, state, failedTopics }: Mirror): VNode {
           </label>
         </Action>
       )}
-      <Action label="Delete" title={`Delete mirror ${name}`} danger submit="Delete for good" onSubmit={remove}>
+      <Action
+        label="Delete"
+        title={`Delete mirror ${name}`}
+        danger
+        submit="Delete for good"
+        typedName={[name]}
+        onSubmit={remove}
+      >
         <p>
           {state === 'promoted'
             ? 'Its topics stay.'
             : 'This also deletes its read-only topics here. To keep them, promote it first.'}
         </p>
-        <Field label="Type its name to confirm" name="name" required />
       </Action>
     </>
   );
@@ -190,6 +209,12 @@ function rowsOf({ topics }: Status): readonly Row[] {
   return rows.sort((left, right) => Number(left.error === null) - Number(right.error === null));
 }
 
+function lagOf({ lag, state, failedTopics: { length } }: Status): Figure {
+  if (lag === null)
+    return figureOf<number>(null, 'incomplete', state !== 'promoted' && 'the source or a leader did not respond');
+  return figureOf(lag, 'incomplete', length > 0 && `without ${counted(length, 'failed topic')}`);
+}
+
 export function MirrorPage({ name }: { name: string }): VNode {
   const live = useLive<Status>(apiUrl(['mirrors', name]), STATUS_INTERVAL_MS);
   return (
@@ -207,7 +232,7 @@ export function MirrorPage({ name }: { name: string }): VNode {
             {status.error !== null && <Notice tone="warn">Retrying: {visible(status.error)}</Notice>}
             {status.waitingFor !== null && <Notice tone="info">Waiting for {visible(status.waitingFor)}</Notice>}
             <div class="stats">
-              <Stat label="Lag" value={count(status.lag)} note="offsets" />
+              <FigureStat label="Lag" of={lagOf(status)} note="offsets" />
               <Stat label="Topics" value={count(status.topicCount)} note={clipped(status.topicPattern, 60)} />
               <Stat label="Source" value={status.protocol} note={clipped(status.bootstrap.join(', '), 60)} />
               <Stat
@@ -221,7 +246,7 @@ export function MirrorPage({ name }: { name: string }): VNode {
                 rows={rowsOf(status)}
                 columns={PARTITION_COLUMNS}
                 keyOf={({ topic, partition }) => `${topic}-${partition}`}
-                empty="No topic matches yet."
+                empty={status.error === null ? 'No topic matches yet.' : 'No topic has been found yet.'}
               />
             </Card>
             {status.unappliedConfigs !== undefined && status.unappliedConfigs.length > 0 && (

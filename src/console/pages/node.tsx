@@ -1,6 +1,7 @@
 /** One node: its state and figures, its replicas, its links to the other nodes, its clients and its history. */
 import type { VNode } from 'preact';
 import { Badge, Card, Heading, Loaded, NodeLink, NodeLinks, Notice, Stat, Tabs } from '../parts/basics.tsx';
+import { FigureStat } from '../parts/figure.tsx';
 import { NodeLoad } from '../parts/node-load.tsx';
 import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
@@ -77,7 +78,7 @@ function Overview({ node }: Pick<NodeProps, 'node'>): VNode {
   };
   return (
     <>
-      {live !== null && <Traffic id={`node ${node.node}`} rates={live.rates} sample={live} />}
+      {live !== null && <Traffic id={`node ${node.node}`} rates={{ value: live.rates, caveat: null }} sample={live} />}
       <div class="columns">
         <Card title="Details">
           <dl class="facts">
@@ -130,7 +131,7 @@ function Sections({ cluster, node, tab }: NodeProps & { tab: string }): VNode {
       <div class="stats">
         <Stat label="Metadata quorum" value={live?.role ?? '–'} note={live && `term ${live.term}`} />
         <Stat label="Leads" value={count(node.leaders)} note={`of ${counted(node.replicas, 'replica')}`} />
-        <Stat label="Replica lag" value={count(live && lagOf(cluster, id))} note="records behind leaders" />
+        <FigureStat label="Replica lag" of={lagOf(cluster, node)} note="records behind leaders" />
         <Stat label="Clients" value={count(live?.connections)} note="connections" />
         <Stat label="Data" value={bytes(live?.bytes)} note={`${bytes(live?.freeBytes)} free`} />
       </div>

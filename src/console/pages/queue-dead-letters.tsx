@@ -1,6 +1,6 @@
 /** The dead letters of a queue, wherever they went, or those that it holds itself. */
 import type { VNode } from 'preact';
-import { Card, Loaded, Notice } from '../parts/basics.tsx';
+import { Card, Loaded } from '../parts/basics.tsx';
 import { Action } from '../parts/dialog.tsx';
 import { labelOf, QueueLink } from '../parts/queue-name.tsx';
 import { Subject } from '../parts/subject.tsx';
@@ -10,7 +10,8 @@ import type { Api } from '../state/api.ts';
 import { counted, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { usePlace } from '../state/router.ts';
-import { MessageTable, redrive, SCAN_EVERY_MS } from './queue-messages.tsx';
+import { MessageTable, SCAN_EVERY_MS } from './queue-messages.tsx';
+import { redrive } from './queue-redrive.ts';
 import type { QueuePartProps } from './queues.tsx';
 
 type Holder = Api<'DeadLetters'>['queues'][number];
@@ -48,7 +49,7 @@ function HolderLine({ holder, queue, counts }: QueuePartProps & { holder: Holder
         label="Redrive all"
         primary
         submit="Redrive them"
-        onSubmit={(_, send, showProgress) => redrive(send, holder.topic, only, showProgress)}
+        onSubmit={(_, send, showProgress) => redrive(send, new Map([[holder.topic, only]]), showProgress)}
       >
         <p>
           {visible(
@@ -77,11 +78,6 @@ export function DeadLetters(props: QueuePartProps): VNode {
               <Subject key={holder.topic} of={holder}>
                 <HolderLine holder={holder} {...props} />
               </Subject>
-            ))}
-            {notes.map((note) => (
-              <Notice key={note} tone="warn">
-                {visible(note)}
-              </Notice>
             ))}
             <MessageTable
               {...props}

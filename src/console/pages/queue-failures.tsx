@@ -11,21 +11,20 @@ import { clipped, count, counted, time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
 import { errorText, Stack } from './queue-job.tsx';
-import { redrive } from './queue-messages.tsx';
+import { redrive } from './queue-redrive.ts';
 import type { QueuePartProps } from './queues.tsx';
 import { recordLink } from './topic-records.tsx';
 
 type Group = Api<'Failures'>['groups'][number];
 
 function RedriveGroup({ topic, group, failures }: { topic: string; group: string | null; failures: Group }): VNode {
-  const redriveGroup: Submit = async (_, send) => {
+  const redriveGroup: Submit = (_, send, showProgress) => {
     const { name, message, deadLetterQueues } = failures;
-    const totals: string[] = [];
-    for (const holder of deadLetterQueues) {
+    const selections = deadLetterQueues.map((holder) => {
       const origin = holder === topic ? {} : { origin: topic, group: group ?? undefined };
-      totals.push(await redrive(send, holder, { ...origin, error: { name, message } }));
-    }
-    return totals.join('. ');
+      return [holder, { ...origin, error: { name, message } }] as const;
+    });
+    return redrive(send, new Map(selections), showProgress);
   };
   return (
     <Action label="Redrive" title="Redrive by error" submit="Redrive them" onSubmit={redriveGroup}>
@@ -89,7 +88,7 @@ export function Failures({ queue: { topic }, counts: { group } }: QueuePartProps
               detail={(each) => opened.key === errorText(each) && <Stack of={each} />}
             />
             <footer>
-              {counted(examined, 'message')} examined, in this queue and its dead-letter queues.
+              {counted(examined, 'message')} examined at {time(live.time)}, in this queue and its dead-letter queues.
               {!complete && ' There are more, or a dead-letter queue could not be read, so the counts may be too low.'}
             </footer>
           </>

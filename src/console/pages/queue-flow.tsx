@@ -5,7 +5,7 @@ import { Action } from '../parts/dialog.tsx';
 import type { Submit } from '../parts/dialog.tsx';
 import { labelOf } from '../parts/queue-name.tsx';
 import { apiUrl } from '../state/api.ts';
-import { count, duration } from '../state/format.ts';
+import { count, exactDuration } from '../state/format.ts';
 import type { QueuePartProps } from './queues.tsx';
 
 export function FlowBadges({ counts: { paused, rateLimit, maxConcurrency } }: Pick<QueuePartProps, 'counts'>): VNode {
@@ -14,7 +14,7 @@ export function FlowBadges({ counts: { paused, rateLimit, maxConcurrency } }: Pi
       {paused && <Badge tone="warn">paused</Badge>}
       {rateLimit !== null && (
         <Badge title="Rate limit">
-          at most {count(rateLimit.max)} per {duration(rateLimit.perMs)}
+          at most {count(rateLimit.max)} per {exactDuration(rateLimit.perMs)}
         </Badge>
       )}
       {maxConcurrency !== null && <Badge title="Concurrency limit">at most {count(maxConcurrency)} at once</Badge>}

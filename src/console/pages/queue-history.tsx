@@ -1,18 +1,19 @@
 /** The finished and purged messages that a queue keeps, with replay and erasure. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { Badge, Card, Empty, Loaded, Notice } from '../parts/basics.tsx';
 import { Action, Field, Options, Select } from '../parts/dialog.tsx';
-import type { Send, Submit } from '../parts/dialog.tsx';
+import type { Preview as PreviewChange, Send, ShowProgress, Submit } from '../parts/dialog.tsx';
 import { Preview, RecordDetail } from '../parts/payload.tsx';
 import { labelOf } from '../parts/queue-name.tsx';
-import { CursorPager, Table, useOpened } from '../parts/table.tsx';
+import type { Result } from '../parts/result.tsx';
+import { CursorPager, QueryForm, Table, useOpened } from '../parts/table.tsx';
 import type { Column, Opened } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
 import { counted, duration, time, visible } from '../state/format.ts';
+import { timeOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
-import { link, setQuery, usePlace } from '../state/router.ts';
+import { link, usePlace } from '../state/router.ts';
 import { JobName } from './queue-job.tsx';
 import type { QueuePartProps } from './queues.tsx';
 import { recordKey } from './topic-records.tsx';
@@ -51,45 +52,59 @@ function Outcome({ of: { cause, forwardCause } }: { of: Finished }): VNode {
   return <Badge tone={cause === 'acked' ? 'ok' : 'warn'}>{LABELS[cause] ?? cause}</Badge>;
 }
 
-/** Resolves to the totals in words. */
-async function replay(send: Send, { queue, counts: { group } }: QueuePartProps, selection: object): Promise<string> {
-  const totals = { replayed: 0, skipped: 0 };
-  for (let cursor: string | null | undefined; cursor !== null;) {
-    const step: Api<'Replayed'> = await send(apiUrl(['queues', queue.topic, 'replay'], { group }), {
-      method: 'POST',
-      body: { ...selection, cursor },
-    });
-    totals.replayed += step.replayed;
-    totals.skipped += step.skipped;
-    cursor = step.cursor;
+type Totals = Omit<Api<'Replayed'>, 'cursor'>;
+
+const totalsText = ({ replayed, skipped }: Totals): string =>
+  `${counted(replayed, 'message')}${skipped === 0 ? '' : `, without ${skipped} already replayed and handled`}`;
+
+async function replay(
+  send: Send,
+  { queue, counts: { group } }: QueuePartProps,
+  body: object,
+  showProgress?: ShowProgress,
+): Promise<Totals> {
+  const url = apiUrl(['queues', queue.topic, 'replay'], { group });
+  let { cursor, ...totals } = await send<Api<'Replayed'>>(url, { method: 'POST', body });
+  while (cursor !== null) {
+    showProgress?.(`Replayed ${totalsText(totals)}`);
+    const step: Api<'Replayed'> = await send(url, { method: 'POST', body: { ...body, ...totals.selection, cursor } });
+    totals = { ...totals, replayed: totals.replayed + step.replayed, skipped: totals.skipped + step.skipped };
+    ({ cursor } = step);
   }
-  return `${counted(totals.replayed, 'message')}${totals.skipped === 0 ? '' : `, without ${totals.skipped} already replayed and handled`}`;
+  return totals;
+}
+
+/** @param expected how many the user has confirmed */
+function replayResult(totals: Totals, expected: number): Result {
+  const gone = expected - totals.replayed;
+  if (gone <= 0) return { outcome: 'done', text: `Replayed ${totalsText(totals)}` };
+  const text = `${counted(gone, 'message')} had left the history`;
+  return totals.replayed === 0
+    ? { outcome: 'unchanged', text }
+    : { outcome: 'partial', text: `Replayed ${totalsText(totals)}; ${text}` };
 }
 
 function Replay(props: QueuePartProps): VNode {
   const { from = '', to = '', cause = ANY } = usePlace().query;
-  const [preview, setPreview] = useState<string | null>(null);
-  const submit: Submit = async (fields, send) => {
-    const totals = await replay(send, props, {
-      from: fields('from'),
-      to: fields('to') || undefined,
+  const preview: PreviewChange = async (fields, send) => {
+    const body = {
+      from: timeOf(fields('from')),
+      to: timeOf(fields('to'), 'end') || undefined,
       causes: fields('cause') === ANY ? undefined : [fields('cause')],
       again: fields('again') !== '',
-      dryRun: preview === null,
-    });
-    if (preview !== null) return `Replayed ${totals}`;
-    setPreview(totals);
-    return null;
+    };
+    const found = await replay(send, props, { ...body, dryRun: true });
+    return {
+      view: <Notice tone="info">This would replay {totalsText(found)}.</Notice>,
+      apply:
+        found.replayed === 0
+          ? null
+          : async (post, showProgress) =>
+              replayResult(await replay(post, props, { ...body, ...found.selection }, showProgress), found.replayed),
+    };
   };
   return (
-    <Action
-      label="Replay"
-      title={`Replay to ${labelOf(props.queue)}`}
-      primary
-      submit={preview === null ? 'Preview' : 'Replay them'}
-      onSubmit={submit}
-      onEdit={() => setPreview(null)}
-    >
+    <Action label="Replay" title={`Replay to ${labelOf(props.queue)}`} primary submit="Replay them" onPreview={preview}>
       <p>
         Sends the messages again that were finished in this period. Dead-lettered and moved ones are left out unless you
         choose that cause.
@@ -103,7 +118,6 @@ function Replay(props: QueuePartProps): VNode {
         <input type="checkbox" name="again" />
         Include what an earlier replay has already run
       </label>
-      {preview !== null && <Notice tone="info">This would replay {preview}.</Notice>}
     </Action>
   );
 }
@@ -125,19 +139,16 @@ function Erase({ queue, counts: { group } }: QueuePartProps): VNode {
 }
 
 function Filters(): VNode {
-  const { from = '', to = '', cause = '' } = usePlace().query;
-  const apply = (form: HTMLFormElement): void =>
-    setQuery({ ...(Object.fromEntries(new FormData(form)) as Record<string, string>), cursor: null });
   return (
-    <form class="filters" onSubmit={(event) => (event.preventDefault(), apply(event.currentTarget))}>
-      <input name="from" aria-label="Finished from" placeholder="Finished from (-30m)" defaultValue={from} />
-      <input name="to" aria-label="Finished until" placeholder="until (now)" defaultValue={to} />
+    <QueryForm changesOf={({ from = '', to = '', cause }) => ({ from: timeOf(from), to: timeOf(to, 'end'), cause })}>
+      <input name="from" aria-label="Finished from" placeholder="Finished from (-30m)" />
+      <input name="to" aria-label="Finished until" placeholder="until (now)" />
       <select name="cause" aria-label="Finished by">
         <option value="">{ANY}</option>
-        <Options values={CAUSES} labels={LABELS} initial={cause} />
+        <Options values={CAUSES} labels={LABELS} />
       </select>
       <button type="submit">Filter</button>
-    </form>
+    </QueryForm>
   );
 }
 
@@ -147,7 +158,7 @@ function columnsOf(props: QueuePartProps, opened: Opened): readonly Column<Finis
     async (_, send) => {
       const totals = await replay(send, props, { ids: [{ partition, offset }], causes: [why], again: true });
       opened.close();
-      return `Replayed ${totals}`;
+      return replayResult(totals, 1);
     };
   return [
     {
@@ -181,7 +192,13 @@ export function History(props: QueuePartProps): VNode {
   const { queue, counts } = props;
   const { from, to, cause, cursor } = usePlace().query;
   const opened = useOpened();
-  const url = apiUrl(['queues', queue.topic, 'history'], { group: counts.group, from, to, cause, cursor });
+  const url = apiUrl(['queues', queue.topic, 'history'], {
+    group: counts.group,
+    from: timeOf(from ?? ''),
+    to: timeOf(to ?? '', 'end'),
+    cause,
+    cursor,
+  });
   const live = useLive<Api<'FinishedMessages'>>(url, 2000, { paused: opened.key !== null });
   if (live.error?.status === 409)
     return (

@@ -2,7 +2,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { Badge, Card, Choice, Loaded } from '../parts/basics.tsx';
 import { Action } from '../parts/dialog.tsx';
-import type { Send, Submit } from '../parts/dialog.tsx';
+import type { Submit } from '../parts/dialog.tsx';
+import { amountText } from '../parts/figure.tsx';
 import { Preview, RecordDetail } from '../parts/payload.tsx';
 import { labelOf } from '../parts/queue-name.tsx';
 import { Subject } from '../parts/subject.tsx';
@@ -10,10 +11,12 @@ import { CursorPager, SearchForm, Table, useOpened } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { clipped, count, counted, duration, time } from '../state/format.ts';
+import { figure } from '../state/figure.ts';
+import { clipped, count, duration, time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, setQuery, usePlace } from '../state/router.ts';
 import { AttemptErrors, errorText, JobName, Progress } from './queue-job.tsx';
+import { redrive } from './queue-redrive.ts';
 import type { QueuePartProps } from './queues.tsx';
 import { STATES } from './queues.tsx';
 import { recordKey } from './topic-records.tsx';
@@ -22,27 +25,6 @@ type Message = Api<'Peeked'>['messages'][number];
 
 /** A search reads the log, so it is repeated rarely. */
 export const SCAN_EVERY_MS = 15_000;
-
-/** @param only narrows it to some of the queue's dead letters */
-export async function redrive(
-  send: Send,
-  topic: string,
-  only: object,
-  showProgress?: (text: string) => void,
-): Promise<string> {
-  const totals = { redriven: 0, skipped: 0 };
-  for (let cursor: string | null | undefined; cursor !== null;) {
-    const step: Api<'Redriven'> = await send(apiUrl(['queues', topic, 'redrive']), {
-      method: 'POST',
-      body: { ...only, cursor },
-    });
-    totals.redriven += step.redriven;
-    totals.skipped += step.skipped;
-    cursor = step.cursor;
-    showProgress?.(`Redrove ${counted(totals.redriven, 'message')} so far. Keep this page open.`);
-  }
-  return `Redrove ${counted(totals.redriven, 'message')}${totals.skipped === 0 ? '' : `, skipped ${totals.skipped}`}`;
-}
 
 const errorsOf = ({ deadLetter, errors }: Message): Api<'AttemptErrors'> => [...(deadLetter?.errors ?? []), ...errors];
 
@@ -55,7 +37,8 @@ function LastError({ message }: { message: Message }): VNode | null {
   );
 }
 
-function Status({ message: { dueAt, lockLeftMs, runMs, deadLetter, cause } }: { message: Message }): VNode {
+function Status({ message: { state, dueAt, lockLeftMs, runMs, deadLetter, cause } }: { message: Message }): VNode {
+  if (state === 'forwarding') return <Badge tone="warn">forwarding</Badge>;
   if (dueAt !== null)
     return (
       <>
@@ -79,27 +62,35 @@ function Actions({ group, message }: { group: string | null; message: Message })
   const post =
     (action: string, done: string, more = {}): Submit =>
     (_, send) =>
-      send(apiUrl(['queues', topic, action], { group }), {
+      send<{ kicked?: number }>(apiUrl(['queues', topic, action], { group }), {
         method: 'POST',
         body: { partition, offset, ...more },
-      }).then(() => `${done} ${name}`);
+      }).then(({ kicked }) =>
+        kicked === 0 ? { outcome: 'unchanged', text: `${name} is no longer ${state}` } : `${done} ${name}`,
+      );
   const traced = deadLetter?.origin ?? message;
+  const trace = (
+    <a
+      href={link(['queues', traced.topic, 'trace'], {
+        message: recordKey(traced),
+        group: deadLetter === null ? group : deadLetter.group,
+      })}
+    >
+      Trace
+    </a>
+  );
+  if (state === 'forwarding') return trace;
   return (
     <div class="actions">
-      <a
-        href={link(['queues', traced.topic, 'trace'], {
-          message: recordKey(traced),
-          group: deadLetter === null ? group : deadLetter.group,
-        })}
-      >
-        Trace
-      </a>
+      {trace}
       {deadLetter !== null && state !== 'acquired' && (
         <Action
           label="Redrive"
           title={`Redrive ${name}`}
           submit="Redrive it"
-          onSubmit={(_, send) => redrive(send, topic, { ids: [{ partition, offset }] })}
+          onSubmit={(_, send, showProgress) =>
+            redrive(send, new Map([[topic, { ids: [{ partition, offset }] }]]), showProgress)
+          }
         >
           <p>It moves back to {clipped(labelOf(deadLetter.origin), 250)}.</p>
         </Action>
@@ -213,8 +204,8 @@ function NoMessages({ state, counts, next }: Page): VNode {
         {state} messages{contains !== undefined && ' match'}.
       </>
     );
-  const others = STATES.filter((each) => each !== state && counts[each] > 0).map(
-    (each) => `${count(counts[each])} ${each}`,
+  const others = STATES.filter((each) => each !== state && figure(counts, each).value !== 0).map(
+    (each) => `${amountText({ of: figure(counts, each) })} ${each}`,
   );
   return (
     <>
@@ -224,9 +215,11 @@ function NoMessages({ state, counts, next }: Page): VNode {
 }
 
 function Paging({ state, counts, shown, next }: Page): VNode | null {
-  const share = `${count(shown)} of ${count(Math.max(shown, counts[state]))}`;
+  const { value, caveat } = figure(counts, state);
+  const total = Math.max(shown, value ?? 0);
+  const share = `${count(shown)} of ${amountText({ of: { value: total, caveat } })}`;
   if (next !== undefined) return <CursorPager next={next}>{share} shown, by partition and offset</CursorPager>;
-  if (shown === 0 || shown >= counts[state]) return null;
+  if (shown === 0 || shown >= total) return null;
   return (
     <footer>
       <span>The next {share}</span>

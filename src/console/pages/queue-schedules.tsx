@@ -9,7 +9,8 @@ import { PagedTable, SearchBox, useOpened } from '../parts/table.tsx';
 import type { Column, Opened } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { clipped, duration, time, visible } from '../state/format.ts';
+import { clipped, duration, exactDuration, time, visible } from '../state/format.ts';
+import { durationOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { usePlace } from '../state/router.ts';
 import type { QueuePartProps } from './queues.tsx';
@@ -32,10 +33,11 @@ function textOf({ message }: Schedule): { readonly value: string; readonly heade
 function SetSchedule({ url, of }: { url: string; of?: Schedule }): VNode {
   const text = of && textOf(of);
   const save: Submit = async (fields, send) => {
-    const timing = ['cron', 'every', 'timeZone', 'missed'].map((name) => [name, fields(name).trim() || undefined]);
+    const timing = ['cron', 'timeZone', 'missed'].map((name) => [name, fields(name).trim() || undefined]);
     const body = {
       name: of?.name ?? fields('name'),
       ...Object.fromEntries(timing),
+      every: durationOf('Interval', fields('every')),
       value: fields('value'),
       headers: headersOf(fields),
     };
@@ -58,7 +60,7 @@ function SetSchedule({ url, of }: { url: string; of?: Schedule }): VNode {
             label="Or an interval"
             name="every"
             hint="15m"
-            initial={of?.everyMs == null ? '' : `${of.everyMs}ms`}
+            initial={of?.everyMs == null ? '' : exactDuration(of.everyMs)}
           />
         </div>
         <Select label="Missed runs to send" name="missed" values={['latest', 'skip', 'all']} initial={of?.missed} />
@@ -97,7 +99,7 @@ function columnsOf(segments: readonly string[], opened: Opened): readonly Column
       title: 'Runs',
       cell: ({ cron, timeZone, everyMs }) =>
         cron === null ? (
-          <span title={`${everyMs} ms`}>every {duration(everyMs)}</span>
+          `every ${exactDuration(everyMs ?? 0)}`
         ) : (
           <>
             <span class="mono">{clipped(cron, 60)}</span> <span class="muted">{visible(timeZone ?? 'UTC')}</span>

@@ -2,14 +2,14 @@
 import type { VNode } from 'preact';
 import { Card, Loaded } from '../parts/basics.tsx';
 import type { Tone } from '../parts/basics.tsx';
-import { Table } from '../parts/table.tsx';
+import { QueryForm, Table } from '../parts/table.tsx';
 import { Moments } from '../parts/timeline.tsx';
 import type { Moment } from '../parts/timeline.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
 import { time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
-import { link, setQuery, usePlace } from '../state/router.ts';
+import { link, usePlace } from '../state/router.ts';
 import { JobState } from './queue-job.tsx';
 import type { QueuePartProps } from './queues.tsx';
 import { recordKey } from './topic-records.tsx';
@@ -28,28 +28,17 @@ function momentOf({ cause, state, group, holder, dueAt, ...event }: Api<'Trace'>
 }
 
 function Finder({ traced }: { traced: boolean }): VNode {
-  const { key = '', message = '' } = usePlace().query;
   return (
-    <form
-      class="filters"
-      key={message}
-      onSubmit={(event) => (
-        event.preventDefault(),
-        setQuery(Object.fromEntries(new FormData(event.currentTarget)) as Record<string, string>)
-      )}
-    >
-      {traced && (
-        <input type="search" name="key" aria-label="Key" placeholder="Record key or lookup key" defaultValue={key} />
-      )}
+    <QueryForm>
+      {traced && <input type="search" name="key" aria-label="Key" placeholder="Record key or lookup key" />}
       <input
         name="message"
         aria-label="Message"
         placeholder={traced ? 'or partition:offset' : 'partition:offset'}
         pattern="(.+:)?\d+:\d+"
-        defaultValue={message}
       />
       <button type="submit">Find</button>
-    </form>
+    </QueryForm>
   );
 }
 

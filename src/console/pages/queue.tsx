@@ -4,12 +4,15 @@ import { Badge, Card, Empty, Heading, Loaded, Notice, Stat, Tabs } from '../part
 import { Chart } from '../parts/chart.tsx';
 import { Action, Field } from '../parts/dialog.tsx';
 import type { Submit } from '../parts/dialog.tsx';
+import { FigureStat } from '../parts/figure.tsx';
 import { PastWrites } from '../parts/past-writes.tsx';
 import { labelOf, NameBadges, QueueLink } from '../parts/queue-name.tsx';
 import { Subject } from '../parts/subject.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { figure, whole } from '../state/figure.ts';
 import { bytes, clipped, count, counted, rate, short, visible } from '../state/format.ts';
+import { durationOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { queueRates } from '../state/rates.ts';
 import { link, usePlace } from '../state/router.ts';
@@ -30,7 +33,12 @@ import { DeleteTopic, headersOf } from './topic.tsx';
 
 function Publish({ queue }: Pick<QueuePartProps, 'queue'>): VNode {
   const publish: Submit = async (fields, send) => {
-    const query = Object.fromEntries(['key', 'delay', 'priority', 'ttl'].map((name) => [name, fields(name)]));
+    const query = {
+      key: fields('key'),
+      priority: fields('priority'),
+      delay: durationOf('Delay', fields('delay')),
+      ttl: durationOf('TTL', fields('ttl')),
+    };
     const body = { records: [{ value: fields('value'), headers: headersOf(fields) }] };
     const { results } = await send<Api<'Produced'>>(apiUrl(['queues', queue.topic, 'messages'], query), {
       method: 'POST',
@@ -57,8 +65,11 @@ function Purge({ queue, counts: { group } }: QueuePartProps): VNode {
     for (let cursor = 'start'; ;) {
       const url = apiUrl(['queues', queue.topic, 'purge'], { group, cursor });
       const step = await send<{ purged: number; total: number; cursor: string | null }>(url, { method: 'POST' });
-      if (step.cursor === null) return `Discarded ${counted(step.purged, 'message')}`;
-      showProgress(`Discarded ${count(step.purged)} of ${counted(step.total, 'message')}. Keep this page open.`);
+      if (step.cursor === null)
+        return step.purged === 0
+          ? { outcome: 'unchanged', text: 'there was no message to discard' }
+          : `Discarded ${counted(step.purged, 'message')}`;
+      showProgress(`Discarded ${count(step.purged)} of ${counted(step.total, 'message')}`);
       ({ cursor } = step);
     }
   };
@@ -90,6 +101,7 @@ function Accounting({ queue, counts }: QueuePartProps): VNode {
       <Stat label="+ Dead-lettered" value={count(deadLettered)} note={`now ${rate(rates.dead)}`} />
       <Stat label="+ Dropped" value={count(dropped)} note={causes.join(', ') || 'none'} />
       <Stat label="+ Pending" value={count(pending)} note="unfinished" />
+      <Stat label="Oldest" value={ageOf(counts)} note={`${bytes(counts.bytes)} unfinished`} />
     </div>
   );
 }
@@ -104,7 +116,7 @@ function Charts({ queue, counts }: QueuePartProps): VNode {
             id={`states ${id}`}
             sample={counts}
             format={short}
-            values={Object.fromEntries(STATES.map((each) => [each, counts[each]]))}
+            values={Object.fromEntries(STATES.map((each) => [each, whole(figure(counts, each))]))}
           />
         </Card>
         <Card title="Per second">
@@ -146,7 +158,7 @@ function Subscription({ queue, counts, tab }: QueuePartProps & { tab: string }):
   return (
     <>
       <div class="stats">
-        <Stat label="Ready" value={count(counts.ready)} note="for a consumer" />
+        <FigureStat label="Ready" of={figure(counts, 'ready')} note="for a consumer" />
         <Stat label="Acquired" value={count(counts.acquired)} note={counted(counts.consumers, 'consumer')} />
         <Stat label="Delayed" value={count(counts.delayed)} note="timers and retries" />
         <Stat
@@ -156,12 +168,17 @@ function Subscription({ queue, counts, tab }: QueuePartProps & { tab: string }):
           note="until kicked"
         />
         <Stat
-          label="Dead letters"
-          value={count(deadLetters)}
-          tone={deadLetters ? 'bad' : 'plain'}
-          note={holdsDeadLetters(queue, counts) ? 'held here' : counts.deadLettersHidden ? 'hidden by ACLs' : 'waiting'}
+          label="Forwarding"
+          value={count(counts.forwarding)}
+          tone={counts.forwarding > 0 ? 'warn' : 'plain'}
+          note="to another queue"
         />
-        <Stat label="Oldest" value={ageOf(counts)} note={`${bytes(counts.bytes)} unfinished`} />
+        <FigureStat
+          label="Dead letters"
+          of={deadLetters}
+          tone={deadLetters.value ? 'bad' : 'plain'}
+          note={holdsDeadLetters(queue, counts) ? 'held here' : 'waiting'}
+        />
       </div>
       <Accounting queue={queue} counts={counts} />
       <Tabs base={['queues', queue.topic]} query={{ group }} tabs={Object.keys(TABS)} current={tab} />
@@ -231,7 +248,10 @@ export function QueuePage({ name, tab = 'messages' }: { name: string; tab: strin
       <Loaded live={live}>
         {(loaded) =>
           loaded.error !== null ? (
-            <Notice tone="bad">No counts: {loaded.error}</Notice>
+            <Notice tone="bad">
+              No counts: {loaded.error}. They return with its leaders; see the{' '}
+              <a href={link(['topics', name])}>partitions</a>.
+            </Notice>
           ) : counts === undefined && wanted !== undefined ? (
             <Notice tone="bad">
               There is no such subscription: "{visible(wanted)}" was deleted, never existed, or is hidden from you.{' '}
@@ -239,8 +259,8 @@ export function QueuePage({ name, tab = 'messages' }: { name: string; tab: strin
             </Notice>
           ) : counts === undefined ? (
             <Empty>
-              No group has subscribed yet. What was published is under{' '}
-              <a href={link(['topics', name, 'records'])}>Records</a>.
+              {loaded.unlisted === null ? 'No group has subscribed yet.' : 'You may see none of its subscriptions.'}{' '}
+              What was published is under <a href={link(['topics', name, 'records'])}>Records</a>.
             </Empty>
           ) : (
             <Subject key={counts.group} of={counts}>

@@ -1,12 +1,15 @@
 /** The list of queues and subscriptions, with their counts by state. */
 import type { VNode } from 'preact';
-import { Badge, Card, Heading, Loaded, Stat } from '../parts/basics.tsx';
+import { Badge, Card, Heading, Loaded } from '../parts/basics.tsx';
 import { Action } from '../parts/dialog.tsx';
+import { Amount, FigureStat } from '../parts/figure.tsx';
 import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { figure } from '../state/figure.ts';
+import type { Figure } from '../state/figure.ts';
 import { count, counted, duration, rate, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { queueRates } from '../state/rates.ts';
@@ -45,31 +48,41 @@ export function holdsDeadLetters(queue: Api<'Queue'>, counts: Api<'Subscription'
   return queue.isDeadLetterQueue && counts.deadLetterQueues.length === 0;
 }
 
-export function deadLetterCount(queue: Api<'Queue'>, counts: Api<'Subscription'>): number | null {
-  return holdsDeadLetters(queue, counts) ? counts.accounting.pending : counts.deadLetters;
+export function deadLetterCount(queue: Api<'Queue'>, counts: Api<'Subscription'>): Figure {
+  return holdsDeadLetters(queue, counts)
+    ? { value: counts.accounting.pending, caveat: null }
+    : figure(counts, 'deadLetters');
 }
 
 function DeadLetterCount({ queue, counts }: Row): VNode {
-  const waiting = counts && deadLetterCount(queue, counts);
-  if (!waiting) return <>{count(waiting)}</>;
+  const waiting = counts === null ? { value: null, caveat: null } : deadLetterCount(queue, counts);
+  if (!waiting.value) return <Amount of={waiting} />;
   return (
     <a href={link(['queues', queue.topic, 'dead-letters'], { group: counts?.group })}>
-      <Badge tone="bad">{count(waiting)}</Badge>
+      <Badge tone="bad">
+        <Amount of={waiting} />
+      </Badge>
     </a>
   );
 }
 
 function Name({ queue, counts }: Row): VNode {
-  const { error, mode } = queue;
+  const { error, mode, unlisted } = queue;
   const group = counts?.group;
   return (
     <div class="wrap">
       <QueueLink of={queue} query={{ group }} /> {queue.isDeadLetterQueue && <Badge>dead letters</Badge>}{' '}
-      {mode === 'subscriptions' && (
+      {mode === 'subscriptions' && (counts !== null || (error ?? unlisted) === null) && (
         <Badge>
           <bdi>{visible(group ?? 'no subscriptions')}</bdi>
         </Badge>
       )}{' '}
+      {unlisted !== null && (
+        <Badge tone="warn" title={unlisted.reason}>
+          {unlisted.kind === 'hidden' ? 'subscriptions hidden by ACLs' : 'has more subscriptions'}
+        </Badge>
+      )}{' '}
+      {!!counts?.forwarding && <Badge tone="warn">{count(counts.forwarding)} forwarding</Badge>}{' '}
       {counts?.paused === true && <Badge tone="warn">paused</Badge>}{' '}
       {error !== null && <Badge tone="bad">{error}</Badge>}
     </div>
@@ -83,7 +96,7 @@ const COLUMNS: readonly Column<Row>[] = [
     cell: ({ counts }) => (
       <span class="states">
         {STATES.map((state) => (
-          <i key={state} title={state} style={{ flexGrow: counts?.[state] ?? 0 }} />
+          <i key={state} title={state} style={{ flexGrow: figure(counts, state).value ?? 0 }} />
         ))}
       </span>
     ),
@@ -92,7 +105,7 @@ const COLUMNS: readonly Column<Row>[] = [
     title: state.replace(/^./, (first) => first.toUpperCase()),
     kind: 'number',
     sort: state,
-    cell: ({ counts }) => count(counts?.[state]),
+    cell: ({ counts }) => <Amount of={figure(counts, state)} />,
   })),
   { title: 'Dead letters', kind: 'number', sort: 'deadLetters', cell: (row) => <DeadLetterCount {...row} /> },
   { title: 'Oldest', kind: 'number', sort: 'oldest', cell: ({ counts }) => ageOf(counts) },
@@ -121,36 +134,28 @@ function Totals(): VNode | null {
   const { data, error } = useLive<Api<'QueueTotals'>>(apiUrl(['queue-totals'], { search, vhost }), TOTALS_EVERY_MS, {
     costly: true,
   });
-  if (data === null && error !== null) return <p class="muted">No totals: {visible(error.message)}</p>;
+  if (error !== null) return <p class="muted">No totals: {visible(error.message)}</p>;
   return (
-    <>
-      <div class="stats">
-        {TOTALS.map(([sort, label, tone]) => {
-          const { messages = null, queues = 0 } = data?.[sort] ?? {};
-          const hidden = sort === 'deadLetters' ? (data?.deadLettersHidden ?? 0) : 0;
-          const note =
-            hidden > 0 ? (
-              `ACLs hide those of ${counted(hidden, 'queue')}`
-            ) : queues > 0 ? (
-              <a href={link(['queues'], { search, vhost, sort })}>in {counted(queues, 'queue')}</a>
-            ) : (
-              'in no queue'
-            );
-          return (
-            <Stat
-              key={sort}
-              label={label}
-              value={count(hidden > 0 && messages === 0 ? null : messages)}
-              tone={messages ? tone : 'plain'}
-              note={data === null ? '…' : note}
-            />
+    <div class="stats">
+      {TOTALS.map(([sort, label, tone]) => {
+        const [messages, queues] = [figure(data?.[sort], 'messages'), data?.[sort].queues ?? 0];
+        const note =
+          queues > 0 ? (
+            <a href={link(['queues'], { search, vhost, sort })}>in {counted(queues, 'queue')}</a>
+          ) : (
+            'in no queue'
           );
-        })}
-      </div>
-      {data !== null && data.uncounted > 0 && (
-        <p class="muted">The totals lack {counted(data.uncounted, 'queue')} that did not respond.</p>
-      )}
-    </>
+        return (
+          <FigureStat
+            key={sort}
+            label={label}
+            of={messages}
+            tone={messages.value ? tone : 'plain'}
+            note={data === null ? '…' : note}
+          />
+        );
+      })}
+    </div>
   );
 }
 
@@ -190,7 +195,9 @@ export function QueuesPage(): VNode {
                 rows={queues.flatMap(rowsOf)}
                 columns={COLUMNS}
                 keyOf={({ queue, counts }) => `${queue.topic} ${counts?.group}`}
-                empty={(search ?? vhost) ? 'No queue matches.' : 'No queues yet. Create one to get started.'}
+                empty={
+                  (search ?? vhost) ? 'No queue matches.' : 'No queues that you may see. Create one to get started.'
+                }
               />
               <Pager total={total} />
             </>

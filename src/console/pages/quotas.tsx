@@ -44,11 +44,9 @@ const valuesOf = (fields: Fields) => QUOTAS.map(({ key }) => [key, fields(key).t
 function create(fields: Fields, send: Send): Promise<string> {
   const given = Object.keys(ENTITIES).filter((type) => fields(type) !== '');
   const entity = Object.fromEntries(given.map((type) => [type, fields(type) === '*' ? null : fields(type)]));
-  return change(
-    send,
-    entity,
-    valuesOf(fields).filter(([, text]) => text !== ''),
-  );
+  const values = valuesOf(fields).filter(([, text]) => text !== '');
+  if (values.length === 0) throw new Error('Enter at least one limit.');
+  return change(send, entity, values);
 }
 
 function Values({ values = {} }: Partial<Quota>): VNode {

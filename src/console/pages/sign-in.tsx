@@ -4,14 +4,18 @@ import { Notice } from '../parts/basics.tsx';
 import { Field, Form } from '../parts/dialog.tsx';
 import { signIn } from '../state/api.ts';
 
-export function SignInPage(): VNode {
+export function SignInPage({ onCancel }: { onCancel: (() => void) | undefined }): VNode {
   return (
     <main class="sign-in card">
       <h1 class="brand">
         <img src="console/icon.svg" alt="" />
         Flotilla
       </h1>
-      <Form submit="Sign in" onSubmit={(fields) => signIn(fields('user').trim(), fields('secret')).then(() => null)}>
+      <Form
+        submit="Sign in"
+        onClose={onCancel}
+        onSubmit={(fields) => signIn(fields('user'), fields('secret')).then(() => null)}
+      >
         {!isSecureContext && (
           <Notice tone="warn">This connection is not encrypted. Set admin.tls=true to protect passwords.</Notice>
         )}

@@ -1,13 +1,14 @@
 /** Creates and deletes the subscription of a group, and shows and changes its own configs. */
 import type { VNode } from 'preact';
 import { Card } from '../parts/basics.tsx';
-import { Action, Field, pairsOf } from '../parts/dialog.tsx';
+import { Action, Field } from '../parts/dialog.tsx';
 import type { Fields, Send, Submit } from '../parts/dialog.tsx';
 import { labelOf } from '../parts/queue-name.tsx';
 import type { Named } from '../parts/queue-name.tsx';
 import { Table } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import { clipped, visible } from '../state/format.ts';
+import { pairsOf } from '../state/input.ts';
 import { go } from '../state/router.ts';
 
 interface Pair {

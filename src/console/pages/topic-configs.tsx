@@ -6,7 +6,7 @@ import type { Submit } from '../parts/dialog.tsx';
 import { SearchBox, Table } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { bytes, clipped, duration } from '../state/format.ts';
+import { bytes, clipped, exactDuration } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { usePlace } from '../state/router.ts';
 
@@ -16,7 +16,7 @@ function readable({ key, value }: Config): string | null {
   const number = Number(value);
   if (number > Number.MAX_SAFE_INTEGER) return 'unlimited';
   if (!(number >= 1000)) return null;
-  return key.endsWith('.ms') ? duration(number) : key.endsWith('.bytes') ? bytes(number) : null;
+  return key.endsWith('.ms') ? exactDuration(number) : key.endsWith('.bytes') ? bytes(number) : null;
 }
 
 function Edit({ url, config: { key, value, documentation } }: { url: string; config: Config }): VNode {

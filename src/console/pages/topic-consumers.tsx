@@ -1,9 +1,11 @@
 /** Who reads a topic: its consumer groups with their lag on it, and its subscriptions. */
 import type { VNode } from 'preact';
 import { Badge, Card, Loaded } from '../parts/basics.tsx';
+import { Amount } from '../parts/figure.tsx';
 import { Pager, Table, useOffset } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { figure } from '../state/figure.ts';
 import { count, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link } from '../state/router.ts';
@@ -60,7 +62,7 @@ function Subscriptions({ topic, title }: { topic: string; title: string }): VNod
                 ),
               },
               { title: 'Consumers', kind: 'number', cell: ({ consumers }) => count(consumers) },
-              { title: 'Ready', kind: 'number', cell: ({ ready }) => count(ready) },
+              { title: 'Ready', kind: 'number', cell: (row) => <Amount of={figure(row, 'ready')} /> },
               { title: 'Unfinished', kind: 'number', cell: ({ accounting }) => <b>{count(accounting.pending)}</b> },
               { title: 'Oldest', kind: 'number', cell: ageOf },
             ]}

@@ -2,10 +2,12 @@
 import type { VNode } from 'preact';
 import { Badge, Card, Choice, Loaded, Notice } from '../parts/basics.tsx';
 import { Preview, readable, RecordDetail } from '../parts/payload.tsx';
-import { CursorPager, Table, Toggle, useOpened } from '../parts/table.tsx';
+import { CursorPager, QueryForm, Table, Toggle, useOpened } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
-import type { Api } from '../state/api.ts';
+import type { Api, Query } from '../state/api.ts';
+import { figure, whole } from '../state/figure.ts';
 import { count, counted, time, visible } from '../state/format.ts';
+import { timeOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { link, setQuery, usePlace } from '../state/router.ts';
 import type { Place } from '../state/router.ts';
@@ -29,7 +31,15 @@ function orderOf({ order, from = '' }: Place['query']): string {
 }
 
 /** Says why the page is empty, and offers the records that the filters hide. */
-function NoRecords({ scanned, hasMore, retained }: { scanned: number; hasMore: boolean; retained: number }): VNode {
+function NoRecords({
+  scanned,
+  hasMore,
+  retained,
+}: {
+  scanned: number;
+  hasMore: boolean;
+  retained: number | null;
+}): VNode {
   const { query } = usePlace();
   const { from, partition, live } = query;
   const isForwards = orderOf(query) === 'oldest';
@@ -62,28 +72,16 @@ function ValuePreview({ record }: { record: Api<'Records'>['records'][number] })
 
 function Filters({ partitions, onSearch }: { partitions: number; onSearch: () => void }): VNode {
   const { query } = usePlace();
-  const search = (form: HTMLFormElement): void => {
-    const { from = '', ...others } = Object.fromEntries(new FormData(form)) as Record<string, string>;
-    setQuery({ ...others, from, cursor: null, ...(from !== (query['from'] ?? '') && { order: null }) });
-    onSearch();
+  const isTail = query['live'] === 'true';
+  const changesOf = ({ from: typed = '', ...others }: Readonly<Record<string, string>>): Query => {
+    const from = timeOf(typed);
+    return { ...others, from, ...(from !== (query['from'] ?? '') && { order: null, live: null }) };
   };
   return (
-    <form class="filters" onSubmit={(event) => (event.preventDefault(), search(event.currentTarget))}>
-      <input
-        type="search"
-        name="contains"
-        aria-label="Search text"
-        placeholder="Text in key, value or header"
-        defaultValue={query['contains'] ?? ''}
-      />
-      <input name="key" aria-label="Key" placeholder="Exact key" size={12} defaultValue={query['key'] ?? ''} />
-      <input
-        name="from"
-        aria-label="From"
-        placeholder="From offset or time (-2h)"
-        size={21}
-        defaultValue={query['from'] ?? ''}
-      />
+    <QueryForm changesOf={changesOf} onApply={onSearch}>
+      <input type="search" name="contains" aria-label="Search text" placeholder="Text in key, value or header" />
+      <input name="key" aria-label="Key" placeholder="Exact key" size={12} />
+      <input name="from" aria-label="From" placeholder="From offset or time (-2h)" size={26} />
       <input
         type="number"
         name="partition"
@@ -91,17 +89,16 @@ function Filters({ partitions, onSearch }: { partitions: number; onSearch: () =>
         placeholder="Partition"
         min={0}
         max={partitions - 1}
-        defaultValue={query['partition'] ?? ''}
       />
       <button type="submit">Search</button>
       <Choice
         label="Order"
         values={['newest', 'oldest']}
-        value={orderOf(query)}
+        value={isTail ? 'newest' : orderOf(query)}
         onChange={(order) => setQuery({ order, cursor: null, live: null })}
       />
-      <Toggle name="live" label="Live tail" />
-    </form>
+      <Toggle name="live" label="Live tail" drops={['from', 'order', 'cursor']} />
+    </QueryForm>
   );
 }
 
@@ -128,11 +125,8 @@ function Paging({
   );
 }
 
-export function TopicRecords({
-  topic: { topic, partitions, records: retained },
-}: {
-  topic: Api<'TopicSummary'>;
-}): VNode {
+export function TopicRecords({ topic: summary }: { topic: Api<'TopicSummary'> }): VNode {
+  const { topic, partitions } = summary;
   const { query } = usePlace();
   const { partition, contains, key, from, cursor } = query;
   const isTail = query['live'] === 'true';
@@ -147,7 +141,7 @@ export function TopicRecords({
     contains,
     key,
     decode: 'true',
-    ...(!isTail && { order: orderOf(query), from: cursor ?? from }),
+    ...(!isTail && { order: orderOf(query), from: cursor ?? timeOf(from ?? '') }),
   });
   const live = useLive<Api<'Records'>>(url, isTail ? TAIL_MS : null, { paused: opened.key !== null });
   return (
@@ -158,7 +152,7 @@ export function TopicRecords({
             {missingPartitions.length > 0 && (
               <Notice tone="warn">
                 Could not read {counted(missingPartitions.length, 'partition')}:{' '}
-                {missingPartitions.slice(0, 20).join(', ')}
+                {missingPartitions.slice(0, 20).join(', ')}. Search again, or choose one partition.
               </Notice>
             )}
             {linked !== null &&
@@ -171,7 +165,13 @@ export function TopicRecords({
             <Table
               rows={records}
               keyOf={recordKey}
-              empty={<NoRecords scanned={scanned} hasMore={next !== null} retained={retained} />}
+              empty={
+                missingPartitions.length > 0 ? (
+                  'None in the partitions that could be read.'
+                ) : (
+                  <NoRecords scanned={scanned} hasMore={next !== null} retained={whole(figure(summary, 'records'))} />
+                )
+              }
               columns={[
                 {
                   title: 'Offset',

@@ -1,8 +1,9 @@
 /** One topic: its figures, actions and tabs. */
 import type { VNode } from 'preact';
-import { Badge, Card, Heading, Loaded, Stat, Tabs } from '../parts/basics.tsx';
-import { Action, Field, numberOf, pairsOf } from '../parts/dialog.tsx';
+import { Badge, Card, Heading, Loaded, NameLink, Notice, Stat, Tabs } from '../parts/basics.tsx';
+import { Action, Field } from '../parts/dialog.tsx';
 import type { Fields, Submit } from '../parts/dialog.tsx';
+import { amountText, FigureStat } from '../parts/figure.tsx';
 import { HealthBadge, HealthNotice } from '../parts/health.tsx';
 import { PastWrites } from '../parts/past-writes.tsx';
 import { labelOf, NameBadges } from '../parts/queue-name.tsx';
@@ -12,7 +13,9 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { recordTraffic, Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { byteRate, bytes, count, short } from '../state/format.ts';
+import { figure, partOf } from '../state/figure.ts';
+import { byteRate, bytes, count, rate } from '../state/format.ts';
+import { numberOf, pairsOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { go, link } from '../state/router.ts';
 import { TopicConfigs } from './topic-configs.tsx';
@@ -63,29 +66,40 @@ function Produce({ of }: { of: Named }): VNode {
   );
 }
 
-export function DeleteTopic({ of, list }: { of: Named; list: string }): VNode {
-  const remove: Submit = async (fields, send) => {
-    if (fields('name') !== of.displayName && fields('name') !== of.topic)
-      throw new Error(`Type ${of.displayName} to confirm.`);
+/** @param mirror the name of the mirror that copies it */
+export function DeleteTopic({ of, list, mirror }: { of: Named; list: string; mirror?: string | undefined }): VNode {
+  const remove: Submit = async (_, send) => {
     await send(apiUrl(['topics', of.topic]), { method: 'DELETE' });
     go([list]);
     return `Deleted ${labelOf(of)}`;
   };
   return (
-    <Action label="Delete" title={`Delete ${labelOf(of)}`} danger submit="Delete for good" onSubmit={remove}>
+    <Action
+      label="Delete"
+      title={`Delete ${labelOf(of)}`}
+      danger
+      submit={mirror === undefined ? 'Delete for good' : 'Delete this copy'}
+      typedName={[of.displayName, of.topic]}
+      onSubmit={remove}
+    >
       <p>This deletes all its records on every node. It cannot be undone.</p>
-      <Field label="Type its name to confirm" name="name" required />
+      {mirror !== undefined && (
+        <Notice tone="warn">
+          Mirror <NameLink to="mirrors" name={mirror} /> copies it again while the source has it. To end that, delete
+          the mirror, or exclude the topic with <code>flotilla mirror update</code>.
+        </Notice>
+      )}
     </Action>
   );
 }
 
 function AddPartitions({ topic }: { topic: Api<'TopicSummary'> }): VNode {
   const grow: Submit = async (fields, send) => {
-    const { warning } = await send<{ warning?: string }>(apiUrl(['topics', topic.topic, 'partitions']), {
+    await send(apiUrl(['topics', topic.topic, 'partitions']), {
       method: 'POST',
       body: { partitions: numberOf(fields('partitions')) },
     });
-    return `${labelOf(topic)} now has ${fields('partitions')} partitions${warning ? `. ${warning}` : ''}`;
+    return `${labelOf(topic)} now has ${fields('partitions')} partitions`;
   };
   return (
     <Action label="Add partitions" submit="Add" onSubmit={grow}>
@@ -101,10 +115,33 @@ function AddPartitions({ topic }: { topic: Api<'TopicSummary'> }): VNode {
   );
 }
 
+function Figures({ topic }: { topic: Api<'TopicSummary'> }): VNode {
+  const rates = figure(topic, 'rates');
+  return (
+    <div class="stats">
+      <FigureStat label="Offsets" of={figure(topic, 'records')} note="records and internal markers" />
+      <FigureStat label="Size" of={figure(topic, 'bytes')} format={bytes} note="without replicas" />
+      <Stat
+        label="Partitions"
+        value={count(topic.partitions)}
+        note={`${topic.replicationFactor} replicas, ${topic.replication}`}
+      />
+      <Stat label="Skew" value={skewText(topic)} note="largest ÷ mean" />
+      <FigureStat
+        label="In"
+        of={partOf(rates, 'recordsIn')}
+        format={rate}
+        note={amountText({ of: partOf(rates, 'bytesIn'), format: byteRate })}
+      />
+      <FigureStat label="Out" of={partOf(rates, 'bytesOut')} format={byteRate} note="to consumers" />
+    </div>
+  );
+}
+
 export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: string | undefined }): VNode {
   const live = useLive<Api<'TopicSummary'>>(apiUrl(['topics', name]));
   const { data } = live;
-  if (data !== null) recordTraffic(data.instance, data.rates, data);
+  if (data !== null) recordTraffic(data.instance, figure(data, 'rates'), data);
   const badges = data && (
     <>
       <NameBadges of={data} />
@@ -122,7 +159,11 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
       <Heading parent="Topics" title={data?.displayName ?? name} badges={badges}>
         {data?.internal === false && (
           <>
-            <DeleteTopic of={data} list="topics" />
+            <DeleteTopic
+              of={data}
+              list="topics"
+              mirror={data.importing?.kind === 'mirror' ? data.importing.name : undefined}
+            />
             {data.importing === null && <AddPartitions topic={data} />}
             {data.importing === null && <Produce of={data} />}
           </>
@@ -132,22 +173,11 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
         {(topic) => (
           <>
             <HealthNotice of={topic.health} />
-            <div class="stats">
-              <Stat label="Offsets" value={count(topic.records)} note="records and internal markers" />
-              <Stat label="Size" value={bytes(topic.bytes)} note="without replicas" />
-              <Stat
-                label="Partitions"
-                value={count(topic.partitions)}
-                note={`${topic.replicationFactor} replicas, ${topic.replication}`}
-              />
-              <Stat label="Skew" value={skewText(topic)} note="largest ÷ mean" />
-              <Stat label="In" value={`${short(topic.rates.recordsIn)}/s`} note={byteRate(topic.rates.bytesIn)} />
-              <Stat label="Out" value={byteRate(topic.rates.bytesOut)} note="to consumers" />
-            </div>
+            <Figures topic={topic} />
             <Tabs base={['topics', name]} tabs={TABS} current={tab} />
             {tab === 'partitions' && (
               <>
-                <Traffic id={topic.instance} rates={topic.rates} sample={topic} />
+                <Traffic id={topic.instance} rates={figure(topic, 'rates')} sample={topic} />
                 <PastWrites topic={name} />
                 <TopicPartitions topic={name} />
               </>

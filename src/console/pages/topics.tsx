@@ -2,15 +2,19 @@
 import type { VNode } from 'preact';
 import { Badge, Card, Heading, Loaded } from '../parts/basics.tsx';
 import { Sparkline } from '../parts/chart.tsx';
-import { Action, Field, numberOf, pairsOf } from '../parts/dialog.tsx';
+import { Action, Field } from '../parts/dialog.tsx';
 import type { Fields, Send } from '../parts/dialog.tsx';
+import { Amount } from '../parts/figure.tsx';
 import { HealthCell } from '../parts/health.tsx';
 import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, Toggle, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { figure, partOf, whole } from '../state/figure.ts';
+import type { Figure } from '../state/figure.ts';
 import { byteRate, bytes, count, counted, short } from '../state/format.ts';
+import { numberOf, pairsOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { go, link, usePlace } from '../state/router.ts';
 
@@ -26,9 +30,12 @@ export function ReadOnly({ topic: { importing } }: { topic: Topic }): VNode | nu
   return importing.kind === 'mirror' ? <a href={link(['mirrors', importing.name])}>{badge}</a> : badge;
 }
 
-export function skewText({ skew }: Topic): string {
+export function skewText(topic: Topic): string {
+  const skew = whole(figure(topic, 'skew'));
   return skew === null ? '–' : `${skew.toFixed(1)}×`;
 }
+
+const rateOf = (topic: Topic, name: keyof Api<'Rates'>): Figure => partOf(figure(topic, 'rates'), name);
 
 const COLUMNS: readonly Column<Topic>[] = [
   {
@@ -45,21 +52,26 @@ const COLUMNS: readonly Column<Topic>[] = [
   { title: 'Health', sort: 'problems', cell: ({ health }) => <HealthCell of={health} /> },
   { title: 'Partitions', kind: 'number', sort: 'partitions', cell: ({ partitions }) => count(partitions) },
   { title: 'Replicas', kind: 'number', cell: ({ replicationFactor }) => replicationFactor },
-  { title: 'Offsets', kind: 'number', sort: 'records', cell: ({ records }) => count(records) },
-  { title: 'Size', kind: 'number', sort: 'bytes', cell: (topic) => bytes(topic.bytes) },
+  { title: 'Offsets', kind: 'number', sort: 'records', cell: (row) => <Amount of={figure(row, 'records')} /> },
+  { title: 'Size', kind: 'number', sort: 'bytes', cell: (row) => <Amount of={figure(row, 'bytes')} format={bytes} /> },
   { title: 'Skew', kind: 'number', cell: skewText },
   {
     title: 'Records/s',
     kind: 'number',
-    cell: ({ topic, rates }) => (
+    cell: (row) => (
       <>
-        <Sparkline id={`topic ${topic}`} sample={rates} value={rates.recordsIn} />
-        {short(rates.recordsIn)}
+        <Sparkline id={`topic ${row.topic}`} sample={row} value={whole(rateOf(row, 'recordsIn'))} />
+        <Amount of={rateOf(row, 'recordsIn')} format={short} />
       </>
     ),
   },
-  { title: 'In', kind: 'number', sort: 'rate', cell: ({ rates }) => byteRate(rates.bytesIn) },
-  { title: 'Out', kind: 'number', cell: ({ rates }) => byteRate(rates.bytesOut) },
+  {
+    title: 'In',
+    kind: 'number',
+    sort: 'rate',
+    cell: (row) => <Amount of={rateOf(row, 'bytesIn')} format={byteRate} />,
+  },
+  { title: 'Out', kind: 'number', cell: (row) => <Amount of={rateOf(row, 'bytesOut')} format={byteRate} /> },
 ];
 
 export function NewTopicFields({ hint }: { hint: string }): VNode {
@@ -91,7 +103,7 @@ export async function create(kind: 'topics' | 'queues', fields: Fields, send: Se
 
 function emptyText(search: string | undefined, hiddenQueues: number): string {
   if (hiddenQueues > 0) return search ? 'Only queues match.' : 'There are only queues, which this list hides.';
-  return search ? 'No topic matches.' : 'No topics yet. Create one to get started.';
+  return search ? 'No topic matches.' : 'No topics that you may see. Create one to get started.';
 }
 
 export function TopicsPage(): VNode {

@@ -36,7 +36,7 @@ async function create(fields: Fields, send: Send): Promise<string> {
   return `Created user ${name}`;
 }
 
-function Actions({ name }: User): VNode {
+function Actions({ name, lastAdmin }: User): VNode {
   const url = apiUrl(['users', name]);
   const update: Submit = async (fields, send) => {
     await send(url, { method: 'PATCH', body: { password: passwordOf(fields) } });
@@ -55,9 +55,22 @@ function Actions({ name }: User): VNode {
         {ownWarning}
         <NewPassword />
       </Action>
-      <Action label="Delete" title={`Delete user ${name}`} danger submit="Delete" onSubmit={remove}>
+      <Action
+        label="Delete"
+        title={`Delete user ${name}`}
+        danger
+        submit="Delete"
+        typedName={lastAdmin ? [name] : undefined}
+        onSubmit={remove}
+      >
         <p>Its logins end. Its ACLs and quotas stay, and apply to a new user of this name.</p>
         {ownWarning}
+        {lastAdmin && (
+          <Notice tone="bad">
+            This is the only admin with a password. Afterwards nobody can sign in to manage users and ACLs, unless a
+            certificate or token has those rights. Create another admin first.
+          </Notice>
+        )}
       </Action>
     </div>
   );

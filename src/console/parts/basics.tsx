@@ -1,7 +1,7 @@
 /** The small components that every page is made of. */
 import type { ComponentChildren, VNode } from 'preact';
 import type { Query } from '../state/api.ts';
-import { visible } from '../state/format.ts';
+import { time, visible } from '../state/format.ts';
 import type { Live } from '../state/live.ts';
 import { connected } from '../state/live.ts';
 import { link } from '../state/router.ts';
@@ -166,25 +166,34 @@ export function NodeLinks({ nodes, none = '–' }: { nodes: readonly number[]; n
   return <span>{nodes.length === 0 ? none : links}</span>;
 }
 
-/** Shows the last response, and above it why a later request failed. The page's banner covers a lost connection. */
+/** Shows the last response, and above it what it lacks and why a later request failed. The banner covers a lost connection. */
 export function Loaded<T>({
-  live: { data, error },
+  live: { data, error, time: loadedAt },
   children,
 }: {
   live: Live<T>;
   children: (data: T) => ComponentChildren;
 }): VNode {
-  const missing = (data as { missingNodes?: readonly number[] } | null)?.missingNodes ?? [];
+  const { missingNodes: missing = [], notes = [] }: { missingNodes?: readonly number[]; notes?: readonly string[] } =
+    data ?? {};
   return (
     <>
       {error !== null && (connected.value || data === null) && (
-        <Notice tone={data === null ? 'bad' : 'warn'}>{visible(error.message)}</Notice>
+        <Notice tone={data === null ? 'bad' : 'warn'}>
+          {visible(error.message)}
+          {data !== null && `. This is the state of ${time(loadedAt)}.`}
+        </Notice>
       )}
       {missing.length > 0 && (
         <Notice tone="warn">
           No response from node <NodeLinks nodes={missing} />; its share of this view is missing.
         </Notice>
       )}
+      {notes.map((note) => (
+        <Notice key={note} tone="warn">
+          {visible(note)}
+        </Notice>
+      ))}
       {data === null ? error === null && <div class="loading" role="status" aria-label="Loading" /> : children(data)}
     </>
   );

@@ -1,103 +1,91 @@
 /** Modal forms. Every change is made in one, so nothing happens on a single click, and a failure is shown beside its input. */
-import type { ComponentChildren, VNode } from 'preact';
+import type { ComponentChildren, TargetedMouseEvent, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { request, session } from '../state/api.ts';
-import type { RequestOptions } from '../state/api.ts';
+import { session } from '../state/api.ts';
 import { visible } from '../state/format.ts';
-import { asRequestError, refreshAfterChange } from '../state/live.ts';
-import { Store, useStore } from '../state/store.ts';
 import { Notice } from './basics.tsx';
-import { useInstances } from './subject.tsx';
+import { useConfirmation } from './confirmation.ts';
+import type { Confirmation, Fields, Preview, Submit } from './confirmation.ts';
+import { announce } from './result.tsx';
 
-/** The text of a form's field. */
-export type Fields = (name: string) => string;
+export type { Fields, Preview, Send, ShowProgress, Submit } from './confirmation.ts';
 
-/** Makes a request that applies only to the objects for which the form was opened. */
-export type Send = <T>(url: string, options: RequestOptions) => Promise<T>;
-
-/** Resolves to the message that reports success, or to null if the form stays open. */
-export type Submit = (fields: Fields, send: Send, showProgress: (text: string) => void) => Promise<string | null>;
-
-export interface FormProps {
+export type FormProps = {
+  /** The label of the button that makes the change. */
   readonly submit: string;
   readonly danger?: boolean;
-  readonly onSubmit: Submit;
-  readonly onEdit?: () => void;
+  /** The user must type one of these names. */
+  readonly typedName?: readonly string[] | undefined;
   readonly children?: ComponentChildren;
-}
+} & ({ readonly onSubmit: Submit } | { readonly onPreview: Preview });
 
-const TOAST_MS = 6000;
-const toast = new Store<{ readonly text: string } | null>(null);
+type FormEvents = { readonly onBusy?: (isBusy: boolean) => void; readonly onClose?: (() => void) | undefined };
 
-export function announce(text: string): void {
-  const shown = { text };
-  toast.set(shown);
-  setTimeout(() => toast.value === shown && toast.set(null), TOAST_MS);
-}
-
-export function Toast(): VNode {
-  const shown = useStore(toast);
-  return (
-    <div role="status" aria-label="Result">
-      {shown !== null && <div class="toast">{visible(shown.text)}</div>}
-    </div>
+/** A request cannot be taken back, so a running change offers only to stop, and only if it has several. */
+function Leave({ flow, onClose }: { flow: Confirmation; onClose: () => void }): VNode | null {
+  const { phase, progress, stop } = flow;
+  if (phase === 'editing' || phase === 'previewing')
+    return (
+      <button key="cancel" type="button" onClick={onClose}>
+        Cancel
+      </button>
+    );
+  return progress === null ? null : (
+    <button key="stop" type="button" disabled={phase === 'stopping'} onClick={stop}>
+      Stop
+    </button>
   );
 }
 
-export function Form({
-  submit,
-  danger,
-  onSubmit,
-  onEdit,
-  onBusy,
-  onClose,
-  children,
-}: FormProps & { onBusy?: (isBusy: boolean) => void; onClose?: () => void }): VNode {
-  const [state, setState] = useState<{ busy: boolean; error: string | null }>({ busy: false, error: null });
-  const [progress, setProgress] = useState<string | null>(null);
-  const instances = useInstances();
-  const send: Send = (url, options) => request(url, { ...options, instances });
-  const run = async (form: HTMLFormElement): Promise<void> => {
+export function Form(props: FormProps & FormEvents): VNode {
+  const { submit, danger, typedName, onBusy, onClose, children } = props;
+  const flow = useConfirmation(
+    (isBusy) => onBusy?.(isBusy),
+    () => onClose?.(),
+  );
+  const { phase, plan, progress, error } = flow;
+  const change = plan?.apply;
+  const start = (form: HTMLFormElement): Promise<void> => {
     const data = new FormData(form);
-    setState({ busy: true, error: null });
-    onBusy?.(true);
-    try {
-      const done = await onSubmit((name) => (data.get(name) as string | null) ?? '', send, setProgress);
-      setState({ busy: false, error: null });
-      if (done === null) return;
-      announce(done);
-      refreshAfterChange();
-      onClose?.();
-    } catch (error) {
-      const { message } = asRequestError(error);
-      if (form.isConnected) setState({ busy: false, error: message });
-      else announce(message);
-    } finally {
-      setProgress(null);
-      onBusy?.(false);
-    }
+    const fields: Fields = (name) => (data.get(name) as string | null) ?? '';
+    if ('onPreview' in props) return flow.preview((send) => props.onPreview(fields, send));
+    return flow.apply(async (...rest) => {
+      if (typedName?.includes(fields('typedName')) === false) throw new Error(`Type ${typedName[0]} to confirm.`);
+      return props.onSubmit(fields, ...rest);
+    }, form);
   };
+  // Neither Enter in a field nor the second half of a double click confirms a preview.
+  const confirm = ({ detail, currentTarget: { form } }: TargetedMouseEvent<HTMLButtonElement>): void => {
+    if (change && form && detail < 2) void flow.apply(change, form);
+  };
+  const look = danger === true ? 'danger solid' : 'primary';
   return (
     <form
       class="form"
-      onInput={onEdit}
-      onSubmit={(event) => {
-        event.preventDefault();
-        if (!state.busy) void run(event.currentTarget);
-      }}
+      onInput={flow.edit}
+      onSubmit={(event) => (event.preventDefault(), void start(event.currentTarget))}
     >
       {children}
-      {progress !== null && <p role="status">{progress}</p>}
-      {state.error !== null && <Notice tone="bad">{visible(state.error)}</Notice>}
+      {typedName !== undefined && <Field label="Type its name to confirm" name="typedName" required />}
+      {plan?.view}
+      {progress !== null && <p role="status">{progress} so far. Keep this page open.</p>}
+      {error !== null && <Notice tone="bad">{visible(error)}</Notice>}
       <div class="actions">
-        {onClose && (
-          <button type="button" onClick={onClose}>
-            Cancel
+        {onClose && <Leave flow={flow} onClose={onClose} />}
+        {'onPreview' in props ? (
+          <button type="submit" class={change ? undefined : 'primary'} aria-busy={phase === 'previewing'}>
+            Preview
+          </button>
+        ) : (
+          <button type="submit" class={look} aria-busy={phase !== 'editing'}>
+            {submit}
           </button>
         )}
-        <button type="submit" class={danger === true ? 'danger solid' : 'primary'} aria-busy={state.busy}>
-          {submit}
-        </button>
+        {change && (
+          <button type="button" class={look} aria-busy={phase !== 'editing'} onClick={confirm}>
+            {submit}
+          </button>
+        )}
       </div>
     </form>
   );
@@ -105,10 +93,13 @@ export function Form({
 
 export function Modal({
   title,
+  isLocked = false,
   onClose,
   children,
 }: {
   title: string;
+  /** Escape does not close it. */
+  isLocked?: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }): VNode {
@@ -118,8 +109,11 @@ export function Modal({
     element?.showModal();
     return () => element?.close();
   }, []);
+  // A browser lets a page prevent only the first Escape.
+  const onClosed = (): void =>
+    isLocked && dialog.current?.isConnected === true ? dialog.current.showModal() : onClose();
   return (
-    <dialog ref={dialog} aria-label={title} onClose={onClose}>
+    <dialog ref={dialog} aria-label={title} onCancel={(event) => isLocked && event.preventDefault()} onClose={onClosed}>
       <h2>{visible(title)}</h2>
       {children}
     </dialog>
@@ -139,24 +133,28 @@ export function Action(props: ActionProps): VNode | null {
 
 function Opener({ label, title = label, primary, ...form }: ActionProps): VNode {
   const [isOpen, setOpen] = useState(false);
+  const [isBusy, setBusy] = useState(false);
   /** The page on which the form waits for the user. A form that is submitting reports its own result. */
   const waitingAt = useRef<string | null>(null);
   const setWaiting = (isWaiting: boolean): void => void (waitingAt.current = isWaiting ? location.hash : null);
-  const isShown = useRef(false);
   const show = (shown: boolean): void => {
-    setOpen((isShown.current = shown));
+    setOpen(shown);
     setWaiting(shown);
   };
   useLayoutEffect(
     () => () => {
       if (waitingAt.current === location.hash)
-        announce(`"${title}" was closed, because what it applied to has changed or is gone. Nothing was done.`);
+        announce({
+          outcome: 'unchanged',
+          text: `"${title}" was closed, because what it applied to has changed or is gone.`,
+        });
     },
     [],
   );
-  const close = (): void => {
-    show(false);
-    form.onEdit?.();
+  const close = (): void => show(false);
+  const onBusy = (busy: boolean): void => {
+    setBusy(busy);
+    setWaiting(!busy);
   };
   return (
     <>
@@ -169,8 +167,8 @@ function Opener({ label, title = label, primary, ...form }: ActionProps): VNode 
         {label}
       </button>
       {isOpen && (
-        <Modal title={title} onClose={close}>
-          <Form {...form} onBusy={(isBusy) => setWaiting(!isBusy && isShown.current)} onClose={close} />
+        <Modal title={title} isLocked={isBusy} onClose={close}>
+          <Form {...form} onBusy={onBusy} onClose={close} />
         </Modal>
       )}
     </>
@@ -236,18 +234,4 @@ export function Select({
       </select>
     </label>
   );
-}
-
-export function numberOf(text: string): number | undefined {
-  return text.trim() === '' ? undefined : Number(text);
-}
-
-/** Reads lines of `key=value`. */
-export function pairsOf(label: string, text: string): readonly (readonly [string, string])[] {
-  return text.split('\n').flatMap((line) => {
-    const at = line.indexOf('=');
-    if (line.trim() === '') return [];
-    if (at < 1) throw new Error(`${label}: "${line}" is not key=value`);
-    return [[line.slice(0, at).trim(), line.slice(at + 1).trim()] as const];
-  });
 }

@@ -53,7 +53,7 @@ export function LastKnownState({ node: self }: { node: number }): VNode | null {
     <div class="notice bad banner" role="status" aria-label="Last known state">
       <span>
         <b>Last known state.</b> Node {self}, which serves this page, {reason}.{' '}
-        {isChaos ? 'Only this panel stays current.' : 'What you see may be out of date.'}
+        {isChaos ? 'This panel does not depend on it.' : 'What you see may be out of date.'}
       </span>
       {others.map(({ node, admin }) => (
         <a key={node} href={`${location.protocol}//${admin}/${location.hash}`}>

@@ -72,7 +72,7 @@ function useMatches(
       where: vhost === '/' ? '' : ` in ${vhost}`,
     })),
   ].sort((left, right) => rank(left.name, search) - rank(right.name, search));
-  return { found, isLoading, error: topics.error?.message };
+  return { found, isLoading, error: (topics.error ?? groups.error)?.message };
 }
 
 export function Jump({ pages, onClose }: { pages: readonly string[]; onClose: () => void }): VNode {

@@ -2,6 +2,7 @@
 import type { ComponentChildren, RefObject, VNode } from 'preact';
 import { Fragment } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Query } from '../state/api.ts';
 import { count } from '../state/format.ts';
 import { go, setQuery, usePlace } from '../state/router.ts';
 import { Empty } from './basics.tsx';
@@ -208,32 +209,61 @@ export function SearchBox({ label }: { label: string }): VNode {
   );
 }
 
-/** Searches the contents of messages. That reads the log, so it waits for Enter. */
-export function SearchForm({ onSearch }: { onSearch?: () => void }): VNode {
-  const { contains = '' } = usePlace().query;
-  const search = (form: HTMLFormElement): void => {
-    setQuery({ contains: new FormData(form).get('contains') as string, cursor: null });
-    onSearch?.();
+/**
+ * Filters that wait for Enter, because they read the log. Each field shows the URL's parameter of its name.
+ * @param changesOf turns what was typed into the parameters
+ */
+export function QueryForm({
+  look = 'filters',
+  changesOf = (typed) => typed,
+  onApply,
+  children,
+}: {
+  look?: 'filters' | 'actions';
+  changesOf?: (typed: Readonly<Record<string, string>>) => Query;
+  onApply?: (() => void) | undefined;
+  children: ComponentChildren;
+}): VNode {
+  const place = usePlace();
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => {
+    for (const field of form.current?.querySelectorAll<HTMLInputElement>('[name]') ?? [])
+      field.value = place.query[field.name] ?? '';
+  }, [place]);
+  const apply = (typed: FormData): void => {
+    setQuery({ ...changesOf(Object.fromEntries(typed) as Record<string, string>), cursor: null });
+    onApply?.();
   };
   return (
-    <form class="actions" key={contains} onSubmit={(event) => (event.preventDefault(), search(event.currentTarget))}>
-      <input
-        type="search"
-        name="contains"
-        aria-label="Search text"
-        placeholder="Text in key, value or header"
-        defaultValue={contains}
-      />
-      <button type="submit">Search</button>
+    <form
+      ref={form}
+      class={look}
+      onSubmit={(event) => (event.preventDefault(), apply(new FormData(event.currentTarget)))}
+    >
+      {children}
     </form>
   );
 }
 
-export function Toggle({ name, label }: { name: string; label: string }): VNode {
+export function SearchForm({ onSearch }: { onSearch?: () => void }): VNode {
+  return (
+    <QueryForm look="actions" onApply={onSearch}>
+      <input type="search" name="contains" aria-label="Search text" placeholder="Text in key, value or header" />
+      <button type="submit">Search</button>
+    </QueryForm>
+  );
+}
+
+/** @param drops the parameters that do not apply together with it */
+export function Toggle({ name, label, drops = [] }: { name: string; label: string; drops?: readonly string[] }): VNode {
   const checked = usePlace().query[name] === 'true';
   return (
     <label class="toggle">
-      <input type="checkbox" checked={checked} onChange={() => setQuery({ [name]: !checked })} />
+      <input
+        type="checkbox"
+        checked={checked}
+        onChange={() => setQuery({ ...Object.fromEntries(drops.map((each) => [each, null])), [name]: !checked })}
+      />
       {label}
     </label>
   );

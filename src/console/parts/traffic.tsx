@@ -2,17 +2,31 @@
 import type { VNode } from 'preact';
 import type { Api } from '../state/api.ts';
 import { recordPoint } from '../state/chart-history.ts';
+import { whole } from '../state/figure.ts';
+import type { Figure } from '../state/figure.ts';
 import { byteRate, short } from '../state/format.ts';
 import { Card } from './basics.tsx';
 import { Chart } from './chart.tsx';
 
+const UNKNOWN = { recordsIn: null, bytesIn: null, bytesOut: null };
+
 /** Keeps the charts' history while they are not shown. */
-export function recordTraffic(id: string, rates: Api<'Rates'>, sample: unknown): void {
+export function recordTraffic(id: string, of: Figure<Api<'Rates'>>, sample: unknown): void {
+  const rates = whole(of) ?? UNKNOWN;
   recordPoint(`${id} records`, sample, [rates.recordsIn]);
   recordPoint(`${id} bytes`, sample, [rates.bytesIn, rates.bytesOut]);
 }
 
-export function Traffic({ id, rates, sample }: { id: string; rates: Api<'Rates'>; sample: unknown }): VNode {
+export function Traffic({
+  id,
+  rates: of,
+  sample,
+}: {
+  id: string;
+  rates: Figure<Api<'Rates'>>;
+  sample: unknown;
+}): VNode {
+  const rates = whole(of) ?? UNKNOWN;
   return (
     <div class="columns">
       <Card title="Records per second">

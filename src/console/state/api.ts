@@ -2,11 +2,12 @@
 import type { Static, TSchema } from '@sinclair/typebox';
 import type * as Schemas from '../../protocols/http/api/schemas/index.ts';
 import { inPlainWords } from './errors.ts';
+import type { Guarded } from './figure.ts';
 import { Store } from './store.ts';
 
 /** The type of one of the API's schemas. */
 export type Api<Name extends keyof typeof Schemas> = (typeof Schemas)[Name] extends infer Schema extends TSchema
-  ? Static<Schema>
+  ? Guarded<Static<Schema>>
   : never;
 
 export type Query = Readonly<Record<string, string | number | boolean | null | undefined>>;
@@ -34,6 +35,8 @@ export class RequestError extends Error {
 }
 
 const TOKEN_KEY = 'flotilla.session';
+const PRINCIPAL_KEY = 'flotilla.principal';
+export const ANONYMOUS = 'User:ANONYMOUS';
 
 /** Null until it is known. */
 export const session = new Store<Api<'Session'> | 'signed-out' | null>(null);
@@ -45,9 +48,12 @@ export function queryText(query: Query): string {
   return given.length === 0 ? '' : `?${new URLSearchParams(given).toString()}`;
 }
 
+/** A browser would remove the segments `.` and `..`. */
+const segmentOf = (name: string): string => (/^\.\.?$/.test(name) ? `=${name}` : encodeURIComponent(name));
+
 /** Relative, so that the console also works below a reverse proxy's path. */
 export function apiUrl(segments: readonly string[], query: Query = {}): string {
-  return `api/v1/${segments.map(encodeURIComponent).join('/')}${queryText(query)}`;
+  return `api/v1/${segments.map(segmentOf).join('/')}${queryText(query)}`;
 }
 
 export async function request<T>(url: string, options: RequestOptions = {}): Promise<T> {
@@ -80,13 +86,33 @@ function endSession(): void {
   session.set('signed-out');
 }
 
+/** Drops the last user's page, and everything that the tab has cached. */
+function startOver(): void {
+  sessionStorage.removeItem(PRINCIPAL_KEY);
+  history.replaceState(null, '', '#/');
+  location.reload();
+}
+
+/** A user whose session has ended continues on the same page. Another one does not. */
 export async function loadSession(): Promise<void> {
-  session.set(await request<Api<'Session'>>(apiUrl(['session'])));
+  const me = await request<Api<'Session'>>(apiUrl(['session']));
+  if (![null, ANONYMOUS, me.principal].includes(sessionStorage.getItem(PRINCIPAL_KEY))) return startOver();
+  sessionStorage.setItem(PRINCIPAL_KEY, me.principal);
+  session.set(me);
+}
+
+/** False for an anonymous user, and for one whom the browser's certificate identifies. */
+export function canSignOut(): boolean {
+  return sessionStorage.getItem(TOKEN_KEY) !== null;
 }
 
 /** Without a user name, `secret` is a JWT. Only the session token is kept. */
 export async function signIn(user: string, secret: string): Promise<void> {
   const basic = btoa(String.fromCodePoint(...new TextEncoder().encode(`${user}:${secret}`)));
+  if (user.includes(':'))
+    throw new Error('A name with a colon cannot sign in here. Use a token, a certificate or another user.');
+  if (user === '' && !/^[\w-]+(\.[\w-]*){2}$/.test(secret.trim()))
+    throw new Error('Enter the user of this password, or paste a JWT.');
   const authorization = user === '' ? `Bearer ${secret.trim()}` : `Basic ${basic}`;
   const { token } = await request<{ token: string }>(apiUrl(['session']), { method: 'POST', authorization });
   sessionStorage.setItem(TOKEN_KEY, token);
@@ -96,6 +122,5 @@ export async function signIn(user: string, secret: string): Promise<void> {
 export async function signOut(): Promise<void> {
   await Promise.allSettled([request(apiUrl(['session']), { method: 'DELETE', timeoutMs: 2000 })]);
   sessionStorage.removeItem(TOKEN_KEY);
-  // Drops everything that the page has cached for this user.
-  location.reload();
+  startOver();
 }

@@ -26,10 +26,21 @@ export function bytes(value: Maybe): string {
   return `${Number(scaled.toFixed(power > 0 && scaled < 100 ? 1 : 0))} ${BYTE_UNITS[power]}`;
 }
 
+/** Rounded, for a measured time. */
 export function duration(ms: Maybe): string {
   if (ms == null) return UNKNOWN;
   const [size, unit] = TIME_UNITS.find(([least]) => ms >= least) ?? [1, 'ms'];
   return `${Number((ms / size).toFixed(size > 1 && ms < 10 * size ? 1 : 0))} ${unit}`;
+}
+
+/** In the form that the fields and the CLI take, such as `10m30s`. For a time that someone has set. */
+export function exactDuration(ms: number): string {
+  const units = [...TIME_UNITS, [1, 'ms'] as const];
+  const parts = units.map(([size, unit], at) => {
+    const amount = Math.floor((ms % (units[at - 1]?.[0] ?? Infinity)) / size);
+    return amount === 0 ? '' : `${amount}${unit === 'min' ? 'm' : unit}`;
+  });
+  return parts.join('') || '0s';
 }
 
 /** Local time; with the date unless it is today. */

@@ -8,6 +8,8 @@ export interface Live<T> {
   /** The last response; it stays when a later request fails. */
   readonly data: T | null;
   readonly error: RequestError | null;
+  /** When `data` arrived. */
+  readonly time: number;
   reload(): void;
 }
 
@@ -20,6 +22,8 @@ interface LiveOptions extends RequestOptions {
 
 const CHANGE_GAP_MS = 100;
 const RETRY_MS = 1000;
+/** For a view that is not polled, or only rarely. */
+const RELOAD_AFTER_FAILURE_MS = 3000;
 /** The node responds within 2 s even if nothing changes. */
 const CHANGES_TIMEOUT_MS = 5000;
 
@@ -69,12 +73,15 @@ export async function watchChanges(): Promise<never> {
   }
 }
 
-/** @param everyMs null: only once, on `reload`, and after a change by the user */
+const mayPass = ({ status }: RequestError): boolean => status === 0 || status >= 429;
+
+/** @param everyMs null: until it has succeeded once, on `reload`, and after a change by the user */
 export function useLive<T>(url: string | null, everyMs: number | null = 1000, options: LiveOptions = {}): Live<T> {
-  const [state, setState] = useState<{ url: string | null; data: T | null; error: RequestError | null }>({
+  const [state, setState] = useState<Omit<Live<T>, 'reload'> & { url: string | null }>({
     url,
     data: null,
     error: null,
+    time: 0,
   });
   const reload = useRef<() => void>(() => undefined);
   const paused = useRef(false);
@@ -93,17 +100,19 @@ export function useLive<T>(url: string | null, everyMs: number | null = 1000, op
       poll.isRunning = false;
       if (stopped.signal.aborted) return;
       if (!(result instanceof RequestError))
-        setState((last) => (paused.current ? last : { url, data: result, error: null }));
+        setState((last) => (paused.current ? last : { url, data: result, error: null, time: Date.now() }));
       else
         setState((last) => ({
           url,
-          data: last.url === url && (result.status === 0 || result.status >= 429) ? last.data : null,
+          data: last.url === url && mayPass(result) ? last.data : null,
           error: result,
+          time: last.time,
         }));
       // Each denied request is written to the audit log.
       if (result instanceof RequestError && (result.status === 401 || result.status === 403)) return;
-      if (poll.isDue || everyMs !== null)
-        poll.timer = window.setTimeout(reload.current, poll.isDue ? 0 : (everyMs ?? 0));
+      const retryMs = result instanceof RequestError && mayPass(result) ? RELOAD_AFTER_FAILURE_MS : Infinity;
+      const delayMs = poll.isDue ? 0 : Math.min(everyMs ?? Infinity, retryMs);
+      if (delayMs < Infinity) poll.timer = window.setTimeout(reload.current, delayMs);
     };
     reload.current = () => void load();
     reload.current();
@@ -117,5 +126,5 @@ export function useLive<T>(url: string | null, everyMs: number | null = 1000, op
       unsubscribe();
     };
   }, [url, everyMs]);
-  return { ...(state.url === url ? state : { data: null, error: null }), reload: () => reload.current() };
+  return { ...(state.url === url ? state : { data: null, error: null, time: 0 }), reload: () => reload.current() };
 }

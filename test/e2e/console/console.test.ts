@@ -1,58 +1,16 @@
 /** The console in Chromium, against real clusters. A script error or a CSP violation fails the test in which it happens. */
-import { readFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
-import { runCommand } from '../command.ts';
-import { localDirectory } from '../with-cluster.ts';
-import { launchBrowser } from './browser.ts';
+import { act, apiOf, click, HOSTILE, open, page, row, see, stat, useBrowser, visit } from './page.ts';
 
-const HOSTILE = `<img src=x onerror="document.title='run'"><script>document.title='run'</script>`;
 const HOSTILE_GROUP = `a/b?c#%&+ ${HOSTILE}`;
 
-let browser;
-let page;
-const problems = [];
-
-async function open(url, options = {}) {
-  page = await browser.newPage({ reducedMotion: 'reduce', ...options });
-  page.setDefaultTimeout(30_000);
-  page.on('pageerror', (error) => problems.push(error.message));
-  page.on(
-    'console',
-    (message) => /Content Security Policy|Trusted/.test(message.text()) && problems.push(message.text()),
-  );
-  await page.goto(url);
-}
-
-const visit = (place) => page.evaluate((hash) => void (location.hash = hash), `#/${place}`);
-/** Playwright ignores the case of a string, so "Subscribed" would match "No group has subscribed yet". */
-const withCase = (text) => (typeof text === 'string' ? new RegExp(text.replace(/[^\w ]/g, '\\$&')) : text);
-const see = (text, within = page) => within.getByText(withCase(text)).first().waitFor();
-const click = (name, within = page) => within.getByRole('button', { name, exact: true }).first().click();
-const row = (text) => page.getByRole('row').filter({ hasText: text });
-const stat = (label) => page.getByRole('group', { name: label, exact: true }).locator('strong');
-
-/** Opens a form, fills it, and submits it with each of `submits` in turn. */
-async function act(button, fields, ...submits) {
-  await (typeof button === 'string' ? click(button) : button.click());
-  const dialog = page.getByRole('dialog');
-  for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
-  for (const submit of submits) await click(submit, dialog);
-}
-
-beforeAll(async () => void (browser = await launchBrowser()));
-afterAll(() => browser?.close());
-afterEach(() => expect(problems.splice(0)).toEqual([]));
+useBrowser();
 
 describe('a local cluster', () => {
   let cluster;
-  const api = async (method, path, body) => {
-    const request = { method, body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
-    const json = await (await fetch(`${cluster.nodes[1].admin}/api/v1/${path}`, request)).json();
-    expect(json.error ?? null, path).toBeNull();
-    return json;
-  };
+  const api = apiOf(() => cluster.nodes[1]);
 
   beforeAll(async () => {
     cluster = await startRealCluster({ protocols: 'schema-registry', settings: { 'offsets.topic.num.partitions': 3 } });
@@ -310,7 +268,7 @@ describe('a local cluster', () => {
     await api('POST', 'queues', { name: 'limited', configs: { 'queue.rate.limit': '100', 'queue.concurrency': '4' } });
     await api('POST', 'queues/limited/messages', { records: [{ value: 'held back' }] });
     await visit('queues/limited');
-    for (const text of ['at most 100 per 1 s', 'at most 4 at once']) await see(text);
+    for (const text of ['at most 100 per 1s', 'at most 4 at once']) await see(text);
     await act('Pause', {}, 'Pause it');
     await visit('queues');
     await see('paused', row('limited'));
@@ -599,74 +557,5 @@ describe('a local cluster', () => {
       })
       .toBe(true);
     expect(await stat('Lost').textContent()).toBe('0');
-  });
-});
-
-describe('a secured cluster of production nodes', () => {
-  let cluster;
-  afterAll(() => cluster?.stop());
-
-  it('asks for a login, keeps no password, and has no chaos panel', async () => {
-    cluster = await startRealCluster({ nodes: 1, secure: true, faults: false });
-    const password = readFileSync(cluster.security.passwordFile, 'utf8').trim();
-    // The cluster's own CA is not in the browser's store.
-    await open(`${cluster.nodes[0].admin}/#/topics`, { ignoreHTTPSErrors: true });
-    await page.getByLabel('User').fill(cluster.security.user);
-    await page.getByLabel('Password').fill('wrong');
-    await click('Sign in');
-    await see('invalid credentials');
-    await page.getByLabel('Password').fill(password);
-    await click('Sign in');
-    await act('Create topic', { Name: 'private' }, 'Create');
-    await act('Produce', { Value: 'hello' }, 'Send');
-    await see('Committed to partition');
-    expect(await page.evaluate(() => JSON.stringify([sessionStorage, localStorage]))).not.toContain(password);
-    await visit('users');
-    await see('super user', row(cluster.security.user));
-    await act('Create user', { Name: HOSTILE, Password: 'one', 'Repeat it': 'two' }, 'Create');
-    await see('The two passwords differ.');
-    await page.getByLabel('Repeat it').fill('one');
-    await click('Create');
-    await page.getByRole('link', { name: HOSTILE }).click();
-    await act('Add ACL', { 'Resource name': 'private' }, 'Add');
-    await act(row('private').getByRole('button'), {}, 'Remove it');
-    await see('No ACLs.');
-    await visit('quotas');
-    await act('Set quota', { User: HOSTILE, Produce: '1MiB', Requests: '50' }, 'Save');
-    await see('1 MiB/s', row(HOSTILE));
-    await act('Edit', { Produce: '' }, 'Save');
-    await row('1 MiB/s').waitFor({ state: 'detached' });
-    await see('50/s', row(HOSTILE));
-    await act('Remove', {}, 'Remove them');
-    await see('No quotas');
-    await visit('users');
-    await act(row(HOSTILE).getByRole('button', { name: 'Delete' }), {}, 'Delete');
-    await row(HOSTILE).waitFor({ state: 'detached' });
-    await visit('chaos');
-    await see('needs a local cluster');
-    await click(`Sign out ${cluster.security.user}`);
-    await page.getByLabel('Password').waitFor();
-  });
-
-  it("opens on a worker's queues, and does not count the dead letters that it may not see", async () => {
-    const cli = async (line, input) => {
-      const result = await runCommand(line.split(' '), { directory: localDirectory(cluster), input });
-      expect(result).toMatchObject({ code: 0 });
-      return result.stdout;
-    };
-    await cli('user create worker --password-file -', 'worker-password');
-    await cli('acl add --principal worker --operation read --topic jobs');
-    await cli('queue create jobs');
-    await cli('queue send jobs --ttl 1ms', 'a\nb\n');
-    await expect.poll(() => cli('queue describe jobs'), { timeout: 30_000 }).toMatch(/dead-lettered +2/);
-    await page.evaluate(() => void (location.hash = ''));
-    await page.getByLabel('User').fill('worker');
-    await page.getByLabel('Password').fill('worker-password');
-    await click('Sign in');
-    await see('ACLs hide those of 1 queue');
-    expect(await stat('Dead letters').textContent()).not.toBe('0');
-    await visit('queues/jobs');
-    await see('hidden by ACLs');
-    expect(await stat('Dead letters').textContent()).not.toBe('0');
   });
 });
