@@ -154,7 +154,7 @@ it("commits a consumer's position in a transaction", async () => {
   await native.produce('positions', 'a');
   let isCommitted = false;
   const handler = (message) => native.atomically((tx) => tx.ack(message)).then(() => (isCommitted = true));
-  const consumer = await native.consume('positions', handler, { group: 'positions' });
+  const consumer = await native.consume('positions', handler, { group: 'positions', commit: 'transaction' });
   await until('the commit', WAIT_MS, () => isCommitted);
   await consumer.stop();
   expect(await native.groupLag('positions')).toMatchObject({ partitions: [{ offset: 1 }] });

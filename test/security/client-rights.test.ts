@@ -45,7 +45,7 @@ it('moves the topics of a pattern exactly once with the rights of a consumer and
   let resume = null;
   for (const topic of ['in.secret', 'in.mine']) await run(admin.produce(topic, topic));
   await run(admin.produce('in.mine', 'revoke'));
-  const consumer = await run(alice.consume(/^in\./, handler, { group: 'g' }));
+  const consumer = await run(alice.consume(/^in\./, handler, { group: 'g', commit: 'transaction' }));
   const ended = consumer.done.catch(({ code }) => code);
   await cluster.until(() => resume !== null, 20_000, 'the second message');
   expect(await run(alice.groupLag('g'))).toMatchObject({ lag: 1 });

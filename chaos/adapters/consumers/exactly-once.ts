@@ -44,8 +44,6 @@ class Run {
     };
     const consume: Consume = async ({ client }, topics, shared) => {
       const queue = await client.queue(this.queue);
-      // Only `commit: 'transaction'` can make up for a caught failure before the first ack.
-      const needsAck = user.oneIn(2);
       const timeout = user.pick(undefined, TIMEOUT_MS);
       const move = async (messages: readonly Message[]): Promise<void> => {
         const stalls = this.#stall === 'due' && context.isBusy() && user.oneIn(3);
@@ -55,7 +53,7 @@ class Run {
         }
         const commit = client.atomically(async (tx) => {
           for (const message of messages) {
-            if (needsAck && !stalls && user.oneIn(messages.length)) mayFail();
+            if (!stalls && user.oneIn(messages.length)) mayFail();
             tx.produce(this.topic, message.text(), { key: message.key });
             tx.send(queue, message.text());
             tx.ack(message);
@@ -74,7 +72,7 @@ class Run {
         for (const part of parts) await move(part);
         mayFail();
       };
-      const options = { ...shared, timeout, commit: needsAck ? 'transaction' : 'handler' } as const;
+      const options = { ...shared, timeout, commit: 'transaction' } as const;
       return user.oneIn(3)
         ? client.consume(topics, (message) => moveBatch([message]), options)
         : client.consume(topics, moveBatch, { ...options, batch: 8 });

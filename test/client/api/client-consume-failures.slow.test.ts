@@ -162,7 +162,7 @@ describe('deduplicate around a transaction', () => {
     for (const message of [given].flat()) await handler(message).catch(ignore);
   };
 
-  it.each([{}, { batch: 9 }, IN_TRANSACTION, { ...IN_TRANSACTION, batch: 9 }, { ...IN_TRANSACTION, maxAttempts: 1 }])(
+  it.each([IN_TRANSACTION, { ...IN_TRANSACTION, batch: 9 }, { ...IN_TRANSACTION, maxAttempts: 1 }])(
     'finishes a skipped duplicate, with %j',
     async (options) => {
       const { cluster, client, run, send, move, values, committed, errors, warnings } = await start(0);
@@ -185,7 +185,7 @@ describe('deduplicate around a transaction', () => {
   });
 });
 
-describe('without that option', () => {
+describe('a failed transaction that the handler catches', () => {
   it('lets no transaction pass one that a full queue refused', async () => {
     const { cluster, client, run, move, out, errors } = await start(12, { maxLength: 3 });
     const seen = [];
@@ -195,7 +195,7 @@ describe('without that option', () => {
           for (const job of await out.receive()) await job.ack().then(() => seen.push(job.json()));
         });
     };
-    await run(client.consume('t', handler, { group: 'g', batch: 12 }));
+    await run(client.consume('t', handler, { ...IN_TRANSACTION, batch: 12 }));
     await cluster.pass(10_000);
     out.work((job) => seen.push(job.json()));
     await cluster.pass(10_000);
@@ -205,7 +205,7 @@ describe('without that option', () => {
   it('repeats the messages whose acks were refused', async () => {
     const { cluster, client, run, move, values } = await start(5);
     const handler = (messages) => Promise.allSettled(messages.map((message) => move([message])));
-    await run(client.consume('t', handler, { group: 'g', batch: 5 }));
+    await run(client.consume('t', handler, { ...IN_TRANSACTION, batch: 5 }));
     await cluster.pass(3000);
     expect(await values()).toEqual(upTo(5));
   });
@@ -214,21 +214,9 @@ describe('without that option', () => {
     const { cluster, client, run, out, move, values } = await start(1);
     const failing = (message) => client.atomically((tx) => (tx.ack(message), tx.send(out, undefined))).catch(ignore);
     const handler = (message) => (message.attempts === 1 ? failing(message) : move([message]));
-    await run(client.consume('t', deduplicate(handler), { group: 'g' }));
+    await run(client.consume('t', deduplicate(handler), IN_TRANSACTION));
     await cluster.pass(2000);
     expect(await values()).toEqual([0]);
-  });
-
-  it.each([
-    [0, 1],
-    [2, 1],
-    [1, 4],
-  ])('warns once that message %i has no ack, with batches of %i', async (failing, batch) => {
-    const { cluster, client, run, move, warnings } = await start(4);
-    const lookup = (message) => ([failing, 3].includes(message.json()) ? Promise.reject(new Error('down')) : null);
-    await run(client.consume('t', oneByOne(move, lookup), { group: 'g', batch }));
-    await cluster.pass(2000);
-    expect(warnings).toEqual([expect.stringContaining(`commits message t:0:${failing} without one`)]);
   });
 });
 
@@ -346,7 +334,8 @@ describe('maxAttempts', () => {
   it.each([{}, IN_TRANSACTION])('waits while the dead-letter queue refuses, with %j', async (options) => {
     const { cluster, client, run, out, values, committed, errors } = await start(2, { maxLength: 1 });
     await run(out.send(-1));
-    const handler = (message) => (message.offset === 0 ? never() : client.atomically((tx) => tx.ack(message)));
+    const finish = (message) => options === IN_TRANSACTION && client.atomically((tx) => tx.ack(message));
+    const handler = (message) => (message.offset === 0 ? never() : finish(message));
     await run(
       client.consume('t', handler, { group: 'g', timeout: 500, maxAttempts: 2, deadLetterTopic: 'out', ...options }),
     );

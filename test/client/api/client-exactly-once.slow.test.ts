@@ -6,6 +6,8 @@ import { CommitCall } from '../../../src/client/queue/commit-call.ts';
 import { CommitError } from '../../../src/client/queue/commit-error.ts';
 import { startConsumerRig, upTo } from './consumer-rig.ts';
 
+const IN_TRANSACTION = { group: 'g', commit: 'transaction' };
+
 afterEach(() => void vi.restoreAllMocks());
 
 async function start(count, options = {}) {
@@ -33,7 +35,7 @@ it('moves batches into a queue and a topic exactly once, through the loss of eac
     });
   const copies = [];
   await run(client.consume('copy', (message) => copies.push(message.json())));
-  await run(client.consume('t', handler, { group: 'g', batch: 2 }));
+  await run(client.consume('t', handler, { ...IN_TRANSACTION, batch: 2 }));
   for (const node of [1, 2, 3]) {
     await cluster.pass(2505);
     cluster.kill(node);
@@ -53,7 +55,7 @@ it('repeats a message whose transaction failed, even if caught, and none that wa
     await move(messages[0]);
     throw new Error('after the commit');
   };
-  await run(client.consume('t', handler, { group: 'g', batch: 4 }));
+  await run(client.consume('t', handler, { ...IN_TRANSACTION, batch: 4 }));
   await cluster.pass(5000);
   expect(calls).toEqual([upTo(4), upTo(4), [1, 2, 3], [2, 3], [3]]);
   expect([await outputs(), await committed()]).toEqual([upTo(4), { 't-0': 4 }]);
@@ -74,9 +76,9 @@ it('fences a member that has lost its partition without knowing it', async () =>
     await new Promise((resolve) => (resume = resolve));
     outcome = await move(message, zombie).catch((error) => error);
   };
-  await run(zombie.consume('t', stalled, { group: 'g' }));
+  await run(zombie.consume('t', stalled, IN_TRANSACTION));
   await cluster.until(() => silenced !== null);
-  await run(successor.consume('t', (message) => move(message, successor), { group: 'g' }));
+  await run(successor.consume('t', (message) => move(message, successor), IN_TRANSACTION));
   await cluster.pass(20_000);
   resume();
   await cluster.until(() => outcome !== null);
@@ -94,7 +96,7 @@ it.each(['before', 'after', 'long after'])(
       else void Promise.allSettled([sleep(when === 'after' ? 1 : 3000).then(() => this.run())]);
       throw new CommitError('unknown', new ClientError('timeout', 'no response'));
     });
-    await run(client.consume('t', (message) => move(message), { group: 'g' }));
+    await run(client.consume('t', (message) => move(message), IN_TRANSACTION));
     await cluster.pass(10_000);
     expect([await outputs(), await committed()]).toEqual([upTo(3), { 't-0': 3 }]);
   },
@@ -109,7 +111,7 @@ it('does not let a delayed plain commit undo the position of a transaction', asy
     void sleep(5000).then(() => request.apply(this, call));
     return Promise.reject(new ClientError('unreachable', 'the connection was reset'));
   });
-  await run(client.consume('t', (message) => move(message), { group: 'g' }));
+  await run(client.consume('t', (message) => move(message), IN_TRANSACTION));
   await cluster.pass(10_000);
   expect([await outputs(), await committed()]).toEqual([upTo(3), { 't-0': 3 }]);
 });
@@ -121,7 +123,7 @@ it('keeps a position out of a topic that was created again', async () => {
     if (resume === null) await new Promise((resolve) => (resume = resolve));
     await move(message);
   };
-  await run(client.consume('t', handler, { group: 'g' }));
+  await run(client.consume('t', handler, IN_TRANSACTION));
   await cluster.until(() => resume !== null);
   await run(cluster.admin.deleteTopic('t'));
   await create('t');
@@ -134,8 +136,6 @@ it('keeps a position out of a topic that was created again', async () => {
 const ack = (client, message) => client.atomically((tx) => tx.ack(message));
 
 it.each([
-  ['runs keys in parallel', { concurrency: 2 }, ack],
-  ['has no group', { group: undefined, from: 'earliest' }, ack],
   ['an earlier transaction', {}, (client, message) => ack(client, message).then(() => ack(client, message))],
   ['is still open', {}, (client, message) => Promise.all([ack(client, message), ack(client, message)])],
   ['another client', {}, (_client, message, other) => ack(other, message)],
@@ -143,9 +143,32 @@ it.each([
 ])('refuses: %s', async (text, options, act) => {
   const { cluster, client, connect, errors, run } = await start(1);
   const other = connect();
-  await run(client.consume('t', (message) => act(client, message, other), { group: 'g', ...options }));
+  await run(client.consume('t', (message) => act(client, message, other), { ...IN_TRANSACTION, ...options }));
   await cluster.until(() => errors.length > 0);
   expect(errors[0].message).toContain(text);
+});
+
+it.each([
+  [{}, 'consume was called'],
+  [{ batch: 9, maxAttempts: 1 }, 'consume was called'],
+  [{ concurrency: 2 }, 'runs keys in parallel'],
+  [{ group: undefined, from: 'earliest' }, 'has no group'],
+])('ends a consumer with %j that lacks the option, although its handler catches the error', async (options, text) => {
+  const { cluster, client, queue, run, outputs, committed } = await start(3);
+  const handler = (given) =>
+    client
+      .atomically((tx) => {
+        tx.send(queue, 'output');
+        expect(() => tx.ack([given].flat()[0])).toThrow(TypeError);
+      })
+      .catch(() => undefined);
+  const consumer = await run(client.consume('t', handler, { group: 'g', ...options }));
+  const { message } = await run(consumer.done.catch((error) => error));
+  expect(message).toContain("without commit: 'transaction'");
+  expect(message).toContain(text);
+  await cluster.pass(2000);
+  expect([await outputs(), (await committed())['t-0'] ?? 0]).toEqual([[], 0]);
+  expect(await run(client.describeQueue('t.g.dlq'))).toBeNull();
 });
 
 it('refuses a message whose handler has returned, or whose partition was moved by a seek', async () => {
@@ -155,7 +178,7 @@ it('refuses a message whose handler has returned, or whose partition was moved b
     if (seen.push(message) === 1) await consumer.seek(2, { partition: 0 });
     await move(message);
   };
-  const consumer = await run(client.consume('t', handler, { group: 'g' }));
+  const consumer = await run(client.consume('t', handler, IN_TRANSACTION));
   await cluster.pass(5000);
   expect([await outputs(), errors]).toMatchObject([[2], [{ message: expect.stringContaining('moved by a seek') }]]);
   expect((await failure(ack(client, seen[1]))).message).toContain('its handler has returned');

@@ -38,7 +38,7 @@ const consumedOnce: Part = {
         });
         isCommitted = true;
       };
-      const consumer = await client.consume('consumed-once', handle, { group: 'once' });
+      const consumer = await client.consume('consumed-once', handle, { group: 'once', commit: 'transaction' });
       await until('the transaction commits', TIMEOUT_MS, () => isCommitted);
       await consumer.stop();
     }),

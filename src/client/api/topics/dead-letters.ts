@@ -74,7 +74,7 @@ export class DeadLetters {
     try {
       await createIfMissing(this.#kafka, { name, partitions: 1, replicationFactor: null, configs: CONFIGS });
       const send = (): Promise<unknown> =>
-        source.acks.isRequired && typeof source.owner !== 'string'
+        source.needsAck && typeof source.owner !== 'string'
           ? this.#commit(letter, source.owner, record.offset + 1)
           : sendRecord(this.#producer, letter);
       await send().catch(async (refusal: unknown) => {

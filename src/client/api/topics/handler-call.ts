@@ -1,9 +1,8 @@
 /**
  * One call of a consumer's handler with its retries, and the transactions that acknowledge its messages.
  *
- * A position covers all earlier messages, so a transaction is checked before it is sent. It must not pass the last message of a
- * failed transaction without naming it. With `commit: 'transaction'` it must name every message that it passes, except
- * those that `deduplicate` has skipped.
+ * A position covers all earlier messages, so a transaction is checked before it is sent. It must name every message that it
+ * passes, except those that `deduplicate` has skipped.
  */
 import { ClientError } from '../../client-error.ts';
 import type { CommitPosition } from '../../queue/commit-call.ts';
@@ -14,7 +13,6 @@ import { HandlerAbort } from '../handler-abort.ts';
 import type { JobAbortedError } from '../job-aborted-error.ts';
 import { RecordMessage } from '../message.ts';
 import type { StoredRecord } from '../message.ts';
-import type { AckPolicy } from './ack-policy.ts';
 import type { TopicMessage } from './topic-types.ts';
 
 /** Commits one partition's position in transactions, for as long as its member has the partition. */
@@ -35,10 +33,15 @@ export interface CallSource {
   readonly partition: number;
   /** What the tasks of its client share. */
   readonly host: object;
-  readonly acks: AckPolicy;
+  /** Set by `commit: 'transaction'`. */
+  readonly needsAck: boolean;
+  /** Ends the consumer with this error. */
+  readonly endWith: (error: Error) => void;
   /** Or why its messages cannot be acknowledged in a transaction. */
   readonly owner: PositionOwner | string;
 }
+
+const ADD_OPTION = 'The consumer ends. Pass that option, and acknowledge every message';
 
 export function positionRefused(reason: string): CommitError {
   return new CommitError('aborted', new ClientError('refused', reason, { code: 'INVALID_RECORD_STATE' }));
@@ -127,12 +130,11 @@ export class PositionAck {
 
   /** Throws a `CommitError` if the transaction must not be sent. */
   check(): void {
-    const { source, failures } = this.#call;
+    const { source } = this.#call;
     if (this.#state === 'ended') throw positionRefused(`its handler of ${source.topic} has timed out`);
-    const skipped = this.#passed().find(({ offset }) => source.acks.isRequired || failures?.has(offset) === true);
+    const [skipped] = this.#passed();
     if (skipped === undefined) return;
-    const reason = source.acks.isRequired ? 'which has no tx.ack' : 'whose transaction has failed';
-    throw positionRefused(`it would skip message ${skipped.id}, ${reason}; acknowledge that message first`);
+    throw positionRefused(`it would skip message ${skipped.id}, which has no tx.ack; acknowledge that message first`);
   }
 
   begin(): Promise<CommitPosition> {
@@ -158,7 +160,6 @@ export class PositionAck {
 
   #onCommitted(): void {
     const call = this.#call;
-    call.source.acks.onCommitted(this.#passed()[0]);
     call.committedTo = this.#offset;
     for (const offset of call.failures?.keys() ?? []) if (offset < this.#offset) call.failures?.delete(offset);
   }
@@ -193,7 +194,7 @@ export class ConsumedMessage extends RecordMessage implements TopicMessage {
     const aborts = (call.aborts ??= new HandlerAbort());
     return {
       get isUnfinished(): boolean {
-        const needsAck = call.source.acks.isRequired || call.open !== null || call.failure !== null;
+        const needsAck = call.source.needsAck || call.failure !== null;
         return offset >= call.committedTo && (needsAck || (aborts.usesSignal && aborts.reason !== null));
       },
       onAbort: (listener) => aborts.onAbort(listener),
@@ -204,13 +205,20 @@ export class ConsumedMessage extends RecordMessage implements TopicMessage {
   /** Adds the message to `acks`, those of one transaction, which has one for each partition. */
   static enlist(message: ConsumedMessage, host: object, acks: Set<PositionAck>): void {
     const call = message.#call;
-    const { owner } = call.source;
+    const { owner, needsAck, endWith } = call.source;
     const refusal = (reason: string): TypeError => new TypeError(`tx.ack cannot take message ${message.id}: ${reason}`);
     const failure = (reason: string): TypeError => {
       const error = refusal(reason);
       call.fail(message.offset, { error });
       return error;
     };
+    if (!needsAck) {
+      // A handler that caught a mere error would return, and so finish every message without its outputs.
+      const obstacle = typeof owner === 'string' ? `${owner}, and ` : '';
+      const error = failure(`${obstacle}consume was called without commit: 'transaction'. ${ADD_OPTION}`);
+      endWith(error);
+      throw error;
+    }
     if (typeof owner === 'string') throw refusal(owner);
     if (call.aborts?.reason?.kind === 'timeout') throw refusal('its handler has timed out');
     if (call.isOver) throw refusal('its handler has returned; await the transaction in the handler');

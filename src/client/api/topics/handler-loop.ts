@@ -27,10 +27,10 @@ export class HandlerLoop {
   readonly #failures = new Map<number, number>();
 
   constructor(context: RunnerContext, runner: Runner) {
-    const [{ host, acks }, { topic, partition }] = [context, runner];
+    const [{ host, needsAck, endWith }, { topic, partition }] = [context, runner];
     this.#context = context;
     this.#runner = runner;
-    this.#source = { topic, topicId: '', partition, host, acks, owner: 'it has not started' };
+    this.#source = { topic, topicId: '', partition, host, needsAck, endWith, owner: 'it has not started' };
   }
 
   setOwner(owner: CallSource['owner']): void {
@@ -101,14 +101,11 @@ export class HandlerLoop {
   }
 
   #isFinished(call: HandlerCall, thrown: Failure | null): boolean {
-    const { acks } = this.#context;
+    const { needsAck } = this.#context;
     if (thrown === null) call.finishDuplicates();
     const last = call.messages[call.messages.length - 1];
     if (last === undefined || last.offset < call.committedTo) return true;
-    const hasSucceeded =
-      thrown === null && !acks.isRequired && call.failure === null && call.aborts?.wasInterrupted !== true;
-    if (hasSucceeded) acks.onUnacknowledged(last);
-    return hasSucceeded;
+    return thrown === null && !needsAck && call.failure === null && call.aborts?.wasInterrupted !== true;
   }
 
   #takeFailures([first]: readonly LogRecord[]): number {
@@ -130,7 +127,7 @@ export class HandlerLoop {
     thrown: Failure | null,
     hasAdvanced: boolean,
   ): 'continue' | 'retry' | 'divide' | Failure {
-    const { acks, deadLetters } = this.#context;
+    const { needsAck, deadLetters } = this.#context;
     const isInterrupted = call.aborts?.wasInterrupted === true;
     const known = decidingFailure(call, thrown);
     if (known === null && hasAdvanced) return 'continue';
@@ -140,7 +137,7 @@ export class HandlerLoop {
     if (thrown === null && (known !== null || !isInterrupted)) this.#report(call, failure);
     if (hasAdvanced) return 'retry';
     const counts = !isInterrupted && !this.#runner.mustStop() && usesAttempt(failure);
-    const divides = counts ? deadLetters !== null : acks.isRequired && isQueueFull(failure.error);
+    const divides = counts ? deadLetters !== null : needsAck && isQueueFull(failure.error);
     if (divides && left.length > 1) return 'divide';
     this.#failures.set(left[0]?.offset ?? -1, counts ? call.attempts : call.attempts - 1);
     return counts && call.attempts >= (deadLetters?.maxAttempts ?? Infinity) ? failure : 'retry';

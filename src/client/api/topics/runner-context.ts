@@ -3,16 +3,14 @@ import type { Timer } from '../../../platform/ports/index.ts';
 import type { TopicPartition } from '../../leader-requests.ts';
 import type { Pacer } from '../pacer.ts';
 import type { Wakeup } from '../wakeup.ts';
-import type { AckPolicy } from './ack-policy.ts';
 import type { DeadLetters } from './dead-letters.ts';
 import type { FetchBuffer } from './fetch-buffer.ts';
-import type { HandlerCall } from './handler-call.ts';
+import type { CallSource, HandlerCall } from './handler-call.ts';
 import type { HandlerSlots } from './handler-slots.ts';
 import type { RunningCalls } from './running-calls.ts';
 import type { ErrorListener, TopicMessage } from './topic-types.ts';
 
-export interface RunnerContext {
-  readonly host: object;
+export interface RunnerContext extends Pick<CallSource, 'host' | 'needsAck' | 'endWith'> {
   readonly handle: (call: HandlerCall) => unknown;
   readonly onError: ErrorListener;
   readonly pacer: Pacer;
@@ -20,7 +18,6 @@ export interface RunnerContext {
   readonly slots: HandlerSlots;
   readonly buffer: FetchBuffer;
   readonly running: RunningCalls;
-  readonly acks: AckPolicy;
   readonly deadLetters: DeadLetters | null;
   /** The timer ends with the consumer. */
   readonly setTimer: (delayMs: number, callback: () => void) => Timer;

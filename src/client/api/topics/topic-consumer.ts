@@ -20,7 +20,6 @@ import { BackgroundTask } from '../background-task.ts';
 import type { TaskHost } from '../background-task.ts';
 import { JobAbortedError } from '../job-aborted-error.ts';
 import { withTimeout } from '../job-timeout.ts';
-import { AckPolicy } from './ack-policy.ts';
 import { AssignmentReader } from './assignment-reader.ts';
 import type { ReaderContext } from './assignment-reader.ts';
 import type { ConsumerPlan } from './consumer-plan.ts';
@@ -82,6 +81,8 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
   /** `calling`: `consume` has not resolved, so no hook or handler may run. `ready`: no partition has started yet. */
   #phase: 'calling' | 'ready' | 'started' = 'calling';
   #hasFailed = false;
+  /** A handler's mistake that ends the consumer. */
+  #misuse: Error | null = null;
   #isOutdated = false;
   /** Of the last join. */
   #memberId = '';
@@ -120,7 +121,8 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
       running,
       slots: new HandlerSlots(plan.concurrency),
       buffer: new FetchBuffer(kafka.ports.clock),
-      acks: new AckPolicy(plan.needsAck, host.onWarning),
+      needsAck: plan.needsAck,
+      endWith: (error) => this.#endWith(error),
       deadLetters: plan.deadLetters && new DeadLetters(plan.deadLetters, kafka, host.producer),
       setTimer: (delayMs, callback) => this.#setTimer(delayMs, callback),
       isInterrupted: () => this.#interrupted(),
@@ -224,6 +226,13 @@ export class TopicConsumer extends BackgroundTask implements ConsumerRunner {
     }
     // Leaving only speeds up the rebalance: without it the session expires.
     if (!this.kafka.closed) await this.#member?.leave().catch(this.onError);
+    if (this.#misuse !== null) throw this.#misuse;
+  }
+
+  #endWith(error: Error): void {
+    this.#misuse ??= error;
+    this.stopping = true;
+    this.#wake();
   }
 
   #wake(): void {
