@@ -49,6 +49,7 @@ export function makeHosting(
       longNow: () => longNow(ports.clock),
       sink: ports.log,
       mayTakeMore: () => !parts.replicas.isBacklogged(),
+      runSteps: (steps) => Scheduler.of(ports.clock).current.run(steps),
       inSession: () => parts.serving.hasSession,
       onLeadership: (partition) => parts.later.coordinators.onLeadership(partition),
       onProposeIsr: (partition, proposal) => {

@@ -34,6 +34,7 @@ import type { ImportEnd, ImportOutcome } from './writes/partition-import.ts';
 import type { PartitionSettings } from './partition-settings.ts';
 import { PartitionWrites } from './writes/partition-writes.ts';
 import type { Leading } from './writes/partition-writes.ts';
+import type { RunSteps } from './writes/repeated-batch.ts';
 import type { ProducerMemory } from './producers/producer-memory.ts';
 import type { ProducerPeers } from './producers/producer-replay.ts';
 import { ProducerTracker } from './producers/producer-tracker.ts';
@@ -65,6 +66,8 @@ export interface PartitionHooks {
   readonly inSession: () => boolean;
   /** False while the node's disk is so far behind that what clients send would fill the memory. */
   readonly mayTakeMore: () => boolean;
+  /** Runs long work for a client within its budget. Default: at once. */
+  readonly runSteps?: RunSteps;
   /** Leadership of this replica began (`termStart` set) or ended. For coordinators; not called while importing. */
   readonly onLeadership: (partition: Partition) => void;
   readonly onProposeIsr: (partition: Partition, proposal: Extract<Notice, { kind: 'propose-isr' }>) => void;

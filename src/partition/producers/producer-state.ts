@@ -119,12 +119,19 @@ export class ProducerState {
     return aborted.some((each) => each.producerId === producerId) ? 'aborted' : 'committed';
   }
 
-  /** Whether a batch that a client sent may be appended now. */
-  check(batch: SequencedBatch): SequenceCheck {
+  /** The remembered batches with the sequences of `batch`, the newest first. */
+  withSequencesOf(batch: SequencedBatch): readonly ProducerBatch[] {
+    return (this.#producers.get(batch.producerId)?.batches ?? [])
+      .filter((each) => hasSameSequences(each, batch))
+      .reverse();
+  }
+
+  /** Whether a batch that a client sent may be appended now. `isNew`: it is known to be no retry, whatever its sequences. */
+  check(batch: SequencedBatch, isNew = false): SequenceCheck {
     const known = this.#producers.get(batch.producerId);
     // As if the last epoch had been -1, which is written, too, where a producer has none.
     if (known === undefined) return batch.producerEpoch < -1 ? { kind: 'fenced', producerEpoch: -1 } : NEXT;
-    const checked = checkSequence(batch, known);
+    const checked = checkSequence(batch, known, isNew);
     const { openFrom } = known;
     return checked.kind === 'next' && openFrom !== null && !batch.transactional
       ? { kind: 'inside-transaction', openFrom }
@@ -367,17 +374,26 @@ function mayFollowLostBatches({ producerEpoch, firstSequence }: SequencedBatch, 
   return producerEpoch > known.producerEpoch || skipped < SEQUENCE_LIMIT / 2;
 }
 
-function checkSequence(batch: SequencedBatch, known: Producer): SequenceCheck {
+function hasSameSequences(one: SequencedBatch, other: SequencedBatch): boolean {
+  return one.firstSequence === other.firstSequence && one.lastSequence === other.lastSequence;
+}
+
+/** After `last` has reused a sequence, the producer may also continue behind a higher one that it had reached before. */
+function continuesEarlier({ firstSequence }: SequencedBatch, known: Producer, last: ProducerBatch): boolean {
+  const isAhead = sequenceAfter(firstSequence, SEQUENCE_LIMIT - last.lastSequence - 1) < SEQUENCE_LIMIT / 2;
+  return isAhead && known.batches.some(({ lastSequence }) => sequenceAfter(lastSequence, 1) === firstSequence);
+}
+
+function checkSequence(batch: SequencedBatch, known: Producer, isNew: boolean): SequenceCheck {
   if (batch.producerEpoch < known.producerEpoch) return { kind: 'fenced', producerEpoch: known.producerEpoch };
   if (batch.firstSequence < 0) return NEXT;
   if (known.isSequenceUnknown === true && mayFollowLostBatches(batch, known)) return NEXT;
   if (batch.producerEpoch > known.producerEpoch)
     return batch.firstSequence === 0 ? NEXT : { kind: 'out-of-order', expected: 0 };
-  const original = known.batches.find(
-    ({ firstSequence, lastSequence }) => firstSequence === batch.firstSequence && lastSequence === batch.lastSequence,
-  );
-  if (original !== undefined) return { kind: 'duplicate', original };
+  const original = known.batches.find((each) => hasSameSequences(each, batch));
+  if (original !== undefined) return isNew ? NEXT : { kind: 'duplicate', original };
   const last = known.batches.at(-1);
   const expected = last === undefined ? 0 : sequenceAfter(last.lastSequence, 1);
-  return batch.firstSequence === expected ? NEXT : { kind: 'out-of-order', expected };
+  if (batch.firstSequence === expected) return NEXT;
+  return last !== undefined && continuesEarlier(batch, known, last) ? NEXT : { kind: 'out-of-order', expected };
 }

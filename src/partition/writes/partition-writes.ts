@@ -5,8 +5,8 @@
  *  produce ─▶ check batch ─▶ check sequence ─▶ (transaction begins: verify) ─▶ replica.propose ─▶ wait: durable | high watermark
  *  marker  ─▶ check epochs ─▶ control batch ───────────────────────────────▶ replica.propose ─▶ wait: high watermark
  * ```
- * Batches are appended in the order of the calls; while the first batch of a transaction is being verified, later ones of the
- * same producer wait behind it, and nobody else.
+ * Batches are appended in the order of the calls; while the first batch of a transaction is being verified, or a seeming
+ * retry is compared with the log, later ones of the same producer wait behind it, and nobody else.
  */
 import { offset as toOffset, present } from '../../../raft/index.ts';
 import type { Offset, Term } from '../../../raft/index.ts';
@@ -18,6 +18,7 @@ import {
   stampTimestamp,
   stampUnverified,
 } from '../../../storage/batch/index.ts';
+import { finish } from '../../../storage/index.ts';
 import { describeSequenceGap } from '../../message/index.ts';
 import { readOnlyReason } from '../../cluster/metadata/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
@@ -31,6 +32,8 @@ import { sequencedOf } from '../producers/producer-entry.ts';
 import type { ProducerTracker } from '../producers/producer-tracker.ts';
 import type { QueueHooks } from '../queue-hooks.ts';
 import { RefusedBatches } from './refused-batches.ts';
+import { findOriginal } from './repeated-batch.ts';
+import type { Original, RunSteps } from './repeated-batch.ts';
 import { TransactionGate } from '../transactions/transaction-gate.ts';
 import type { HeldWrite } from '../transactions/transaction-gate.ts';
 import type { MarkerOutcome, TransactionMarker } from '../transactions/transaction-marker.ts';
@@ -61,6 +64,7 @@ interface WritesHooks {
   readonly wallNow: () => number;
   readonly pendingStepMs?: () => number | undefined;
   readonly mayTakeMore: () => boolean;
+  readonly runSteps?: RunSteps;
 }
 
 type Done = (outcome: ProduceOutcome) => void;
@@ -75,6 +79,8 @@ interface Write {
   readonly beginsAtZero: boolean;
   readonly origin: BatchOrigin;
   readonly done: Done;
+  /** Set once it has been compared with the stored batches of its sequences. */
+  readonly original?: Original;
 }
 
 interface Appended {
@@ -113,6 +119,8 @@ export class PartitionWrites {
   readonly #committed = new WaitingAcks();
   readonly #durable = new WaitingAcks();
   readonly #gate = new TransactionGate();
+  /** Holds the producers whose seeming retry is being compared. */
+  readonly #comparing = new TransactionGate();
   readonly #refused = new RefusedBatches();
 
   constructor(partition: WrittenPartition, hooks: WritesHooks) {
@@ -163,6 +171,7 @@ export class PartitionWrites {
   /** Fails all waits: this replica leads no more, or in another term. */
   lose(): void {
     this.#gate.lose();
+    this.#comparing.lose();
     this.#committed.lose();
     this.#durable.lose();
   }
@@ -198,6 +207,7 @@ export class PartitionWrites {
     const { producer } = write.admitted;
     if (producer === null) return this.#propose(write);
     if (this.#gate.holds(producer.producerId)) return this.#gate.hold(producer.producerId, this.#held(write));
+    if (this.#comparing.holds(producer.producerId)) return this.#comparing.hold(producer.producerId, this.#held(write));
     if (this.#refusedBySequence(write, producer)) return;
     const begins = producer.transactional && !this.#partition.producers.state.isOpen(producer);
     if (begins && write.verify !== null) return this.#verify(write, producer, write.verify);
@@ -205,9 +215,10 @@ export class PartitionWrites {
   }
 
   /** Answers what must not be appended, or is in the log already. */
-  #refusedBySequence({ admitted, acks, beginsAtZero, done }: Write, producer: SequencedBatch): boolean {
+  #refusedBySequence(write: Write, producer: SequencedBatch): boolean {
+    const { admitted, beginsAtZero, done } = write;
     const { state } = this.#partition.producers;
-    const checked = state.check(producer);
+    const checked = state.check(producer, write.original === null);
     const maySkip = checked.kind === 'out-of-order' || state.get(producer.producerId) === null;
     const refusal = maySkip ? this.#refused.refuseBehind(producer) : null;
     if (refusal !== null) {
@@ -220,7 +231,7 @@ export class PartitionWrites {
     };
     switch (checked.kind) {
       case 'duplicate':
-        this.#answerDuplicate(checked.original, acks, done);
+        this.#onRepeat(write, producer, checked.original);
         return true;
       case 'out-of-order':
         return outOfOrder(describeSequenceGap(producer.firstSequence, checked.expected));
@@ -242,6 +253,27 @@ export class PartitionWrites {
     if (beginsAtZero && producer.firstSequence > 0 && state.get(producer.producerId) === null)
       return outOfOrder(`sequence ${producer.firstSequence} where an unknown producer must start at sequence 0`);
     return false;
+  }
+
+  /** A node may build its own batches anew for a retry, so only those of clients are compared. */
+  #onRepeat(write: Write, producer: SequencedBatch, bySequence: ProducerBatch): void {
+    const { admitted, acks, origin, done } = write;
+    const known = origin.internal || origin.isVerified === true ? bySequence : write.original;
+    if (known != null) return this.#answerDuplicate(known, acks, done);
+    const { producers, replica } = this.#partition;
+    const candidates = producers.state.withSequencesOf(producer);
+    const found = findOriginal(replica.log, admitted.batch, candidates, this.#hooks.runSteps ?? finish);
+    if (!(found instanceof Promise)) return this.#place({ ...write, original: found });
+    const comparison = this.#comparing.begin(producer, this.#held(write));
+    void Promise.allSettled([found]).then(([result]) => {
+      const waiting = this.#comparing.end(comparison);
+      // Answered when the leadership was lost.
+      if (waiting === null) return;
+      this.#comparing.clear(producer.producerId);
+      if (result.status === 'fulfilled') this.#again({ ...write, original: result.value });
+      else done(this.#refused.note(producer, { kind: 'storage', reason: String(result.reason) }));
+      for (const held of waiting) held.resume();
+    });
   }
 
   #verify(write: Write, producer: SequencedBatch, verify: VerifyTransaction): void {

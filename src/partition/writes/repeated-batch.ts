@@ -1,0 +1,85 @@
+/**
+ * Tells a producer's retry from a new batch with the same sequences.
+ *
+ * After a lost response, kafkajs takes its sequence back and may retry on another partition. Its next records for this one then
+ * look like a retry. Only keys, values and headers count, because kafkajs stamps and compresses each attempt anew. A record that
+ * the log has lost or removed counts as equal.
+ */
+import { byteCount, offset } from '../../../raft/index.ts';
+import {
+  BATCH_HEADER_SIZE,
+  readBatchHeader,
+  storedRecords,
+  VarintCursor,
+  walkRawRecords,
+} from '../../../storage/batch/index.ts';
+import type { RawRecord } from '../../../storage/batch/index.ts';
+import { RangeDamaged } from '../../../storage/index.ts';
+import type { BatchRun, ReplicaLog, Steps } from '../../../storage/index.ts';
+import type { ProducerBatch } from '../producers/producer.ts';
+
+export type RunSteps = <Result>(steps: Steps<Result>) => Result | Promise<Result>;
+
+/** Null: the batch differs from every stored one with its sequences. */
+export type Original = ProducerBatch | null;
+
+/**
+ * The first of `candidates` that `batch` may repeat. Answers at once if that takes no disk read and little work. Rejects with
+ * the log's failure.
+ */
+export function findOriginal(
+  log: ReplicaLog,
+  batch: Buffer,
+  [candidate, ...others]: readonly ProducerBatch[],
+  run: RunSteps,
+): Original | Promise<Original> {
+  if (candidate === undefined) return null;
+  if (candidate.base < log.logStart) return candidate;
+  const decide = (isNew: boolean): Original | Promise<Original> =>
+    isNew ? findOriginal(log, batch, others, run) : candidate;
+  const compare = ({ positions, buffers }: BatchRun): Original | Promise<Original> => {
+    const [position] = positions;
+    if (position?.base !== candidate.base) return candidate;
+    const isNew = run(differs(Buffer.concat(buffers, position.bytes), batch));
+    return isNew instanceof Promise ? isNew.then(decide) : decide(isNew);
+  };
+  const limit = { end: offset(candidate.end), bytesMax: byteCount(1), atLeastOne: true, failsAtHole: true };
+  const read = log.read(offset(candidate.base), limit);
+  if (!(read instanceof Promise)) return compare(read);
+  return read.then(compare, (error: unknown) => {
+    if (error instanceof RangeDamaged) return candidate;
+    throw error;
+  });
+}
+
+/** Whether a record of `stored` is not the one at its place in `sent`. */
+function* differs(stored: Buffer, sent: Buffer): Steps<boolean> {
+  if (stored.subarray(BATCH_HEADER_SIZE).equals(sent.subarray(BATCH_HEADER_SIZE))) return false;
+  const [storedHeader, sentHeader] = [readBatchHeader(stored), readBatchHeader(sent)];
+  // A gap or a hole mark may have taken its place.
+  if (storedHeader.control || storedHeader.producerId !== sentHeader.producerId) return false;
+  const storedBytes = yield* storedRecords(stored, storedHeader);
+  const sentBytes = yield* storedRecords(sent, sentHeader);
+  if (storedBytes === null || sentBytes === null) return false;
+  // Admission has checked that the offset deltas of a client's batch count from 0.
+  const [starts, ends] = [new Uint32Array(sentHeader.recordCount), new Uint32Array(sentHeader.recordCount)];
+  yield* walkRawRecords(sentBytes, sentHeader.recordCount, (record) => {
+    starts[record.offsetDelta] = contentStart(sentBytes, record);
+    ends[record.offsetDelta] = record.to;
+  });
+  let hasOther = false;
+  const isWhole = yield* walkRawRecords(storedBytes, storedHeader.recordCount, (record) => {
+    const own = storedBytes.subarray(contentStart(storedBytes, record), record.to);
+    hasOther ||= Buffer.compare(own, sentBytes.subarray(starts[record.offsetDelta], ends[record.offsetDelta])) !== 0;
+  });
+  return isWhole && hasOther;
+}
+
+/** The position after the record's length, attributes and timestamp. */
+function contentStart(bytes: Uint8Array, { from, to }: RawRecord): number {
+  const cursor = new VarintCursor(bytes, from, to);
+  cursor.varint();
+  cursor.skip(1);
+  cursor.varlong();
+  return cursor.position;
+}
