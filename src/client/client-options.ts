@@ -28,6 +28,8 @@ export interface ClientOptions {
   readonly checksCluster?: boolean;
   /** Implies `checksCluster`, and forbids any other cluster. */
   readonly clusterId?: string | undefined;
+  /** With `checksCluster`: the cluster that it moves to need not be a restore of its own. */
+  readonly movesToAnyCluster?: boolean;
   /** Milliseconds for one answer of one node; default 10,000. */
   readonly requestTimeoutMs?: number;
   /** Milliseconds for one connection; default 3,000. */

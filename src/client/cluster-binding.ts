@@ -3,11 +3,13 @@
  * cluster id on each new connection.
  *
  * A client must also outlive a restore, which gives the cluster a new id. When it meets another cluster, it probes every address
- * that it knows, each on a new connection. It moves only if its own cluster responds at none of them: at once if the other cluster
- * advertises an address of its own, and otherwise after `MOVE_AFTER_MS` of such rounds.
+ * that it knows, each on a new connection. It moves only if its own cluster responds at none of them, and the other advertises one
+ * of them. The other must also be a whole restore of its own, unless both are on loopback, where temporary clusters come and go.
+ * On loopback, or with `movesToAnyCluster`, it also moves to a cluster at new addresses, after `MOVE_AFTER_MS` of such rounds.
  */
-import { sleep } from '../platform/ports/index.ts';
+import { isLoopback, sleep } from '../platform/ports/index.ts';
 import type { Clock } from '../platform/ports/index.ts';
+import { parseAddress } from './address.ts';
 
 export const MOVE_AFTER_MS = 300_000;
 const ROUND_INTERVAL_MS = 5000;
@@ -22,6 +24,8 @@ const NODES_MAX = 1000;
 export interface ClusterView {
   /** Null until the node has joined one. */
   readonly clusterId: string | null;
+  /** The comma-separated ids of the clusters of which it is a whole restore. */
+  readonly restoredFrom?: string;
   /** Advertised `host:port`, by node id. */
   readonly nodes: ReadonlyMap<number, string>;
 }
@@ -37,12 +41,19 @@ export interface BindingOptions {
   readonly bootstrap: readonly string[];
   /** Forbids any other cluster. */
   readonly clusterId?: string | undefined;
+  readonly movesToAnyCluster?: boolean | undefined;
   /** Asks on a new connection. Resolves to null if that fails. */
   readonly probe: (address: string) => Promise<ClusterView | null>;
 }
 
 export function describeMove({ from, to, nodes }: ClusterMove): string {
   return `cluster ${from} responds at none of its addresses; continuing with cluster ${to} at ${[...nodes.values()].join(', ')}`;
+}
+
+const REMEDY = 'check the address, or connect again if the other cluster is the right one';
+
+function areLoopback(addresses: Iterable<string>): boolean {
+  return [...addresses].every((address) => isLoopback(parseAddress(address)?.host ?? ''));
 }
 
 export class ClusterBinding {
@@ -106,7 +117,7 @@ export class ClusterBinding {
     const node = address ?? 'a node';
     if (view.clusterId === null) return `${node} has no cluster id, but cluster ${this.#id} is expected`;
     if (this.mayMove) void this.#search();
-    return `${node} is now cluster ${view.clusterId}, but cluster ${this.#id} is expected`;
+    return `${node} is now cluster ${view.clusterId}, but cluster ${this.#id} is expected; ${REMEDY}`;
   }
 
   /** Whether the cluster has responded before, and still accepts a new connection at some address. */
@@ -184,8 +195,13 @@ export class ClusterBinding {
     this.#missing = { forMs, at: now };
     const own = new Set([...this.#nodes.values(), ...this.#reachedAt]);
     const ready = others.filter(({ clusterId, nodes }) => clusterId !== null && nodes.size > 0);
-    const successor = ready.find(({ nodes }) => [...nodes.values()].some((address) => own.has(address)));
-    const next = successor ?? (forMs >= MOVE_AFTER_MS ? ready[0] : undefined);
+    const needsNoProof = ({ nodes }: ClusterView): boolean =>
+      this.#options.movesToAnyCluster === true || areLoopback([...own, ...nodes.values()]);
+    const isRestore = ({ restoredFrom = '' }: ClusterView): boolean =>
+      restoredFrom.split(',').some((id) => id === this.#id);
+    const atOwnAddress = ready.filter(({ nodes }) => [...nodes.values()].some((address) => own.has(address)));
+    const successor = atOwnAddress.find(isRestore) ?? atOwnAddress.find(needsNoProof);
+    const next = successor ?? (forMs >= MOVE_AFTER_MS ? ready.find(needsNoProof) : undefined);
     if (this.#id !== null && next?.clusterId != null)
       this.#move({ from: this.#id, to: next.clusterId, nodes: next.nodes });
   }

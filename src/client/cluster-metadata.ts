@@ -62,8 +62,8 @@ function newerOf(known: KnownTopic | undefined, told: KnownTopic): KnownTopic {
   return { ...told, partitions };
 }
 
-export function clusterViewOf({ clusterId, brokers }: Response): ClusterView {
-  return { clusterId, nodes: new Map(brokers.map((broker) => [broker.nodeId, formatAddress(broker)])) };
+export function clusterViewOf({ clusterId, brokers, restoredFrom }: Response): ClusterView {
+  return { clusterId, restoredFrom, nodes: new Map(brokers.map((broker) => [broker.nodeId, formatAddress(broker)])) };
 }
 
 /** The node cannot tell whether the topic exists. */

@@ -47,12 +47,16 @@ export type * from './api/jobs/worker-types.ts';
 export { ClientError };
 
 const REQUEST_TIMEOUT_MS = 5000;
+const OPTIONS = ['clientId', 'clusterId', 'anyCluster', 'tls', 'sasl', 'timeout', 'wait', 'onError', 'telemetry'];
 
 /** Resolves once a node has answered. `bootstrap` is `host:port`, several of them separated by commas, or an array. */
 export async function connect(bootstrap: string | readonly string[], options: ConnectOptions = {}): Promise<Client> {
-  checkOptions('connect', options, ['clientId', 'clusterId', 'tls', 'sasl', 'timeout', 'wait', 'onError', 'telemetry']);
+  checkOptions('connect', options, OPTIONS);
   const { clientId = 'flotilla-client', tls = false, sasl, timeout = '30s', onError = printError } = options;
   checkFunction('onError', onError);
+  const movesToAnyCluster = flag('anyCluster', options.anyCluster ?? false);
+  if (movesToAnyCluster && options.clusterId !== undefined)
+    throw new TypeError('anyCluster contradicts clusterId; leave out one of them');
   const waitMs = milliseconds('wait', options.wait ?? 0);
   const findTracer = flag('telemetry', options.telemetry ?? true)
     ? findOpenTelemetry(nodeOpenTelemetry, warn)
@@ -73,6 +77,7 @@ export async function connect(bootstrap: string | readonly string[], options: Co
       bootstrap: addresses(bootstrap),
       clientId: text('clientId', clientId),
       checksCluster: true,
+      movesToAnyCluster,
       clusterId: options.clusterId === undefined ? undefined : text('clusterId', options.clusterId),
       sasl: sasl === undefined ? undefined : login(sasl, clock),
       requestTimeoutMs: REQUEST_TIMEOUT_MS,

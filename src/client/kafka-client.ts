@@ -385,14 +385,20 @@ export class KafkaClient {
   }
 
   #newBinding(): ClusterBinding | null {
-    const { bootstrap, checksCluster = false, clusterId } = this.#options;
+    const { bootstrap, checksCluster = false, clusterId, movesToAnyCluster } = this.#options;
     if (!checksCluster && clusterId === undefined) return null;
     const probe = async (text: string): Promise<ClusterView | null> => {
       const address = parseAddress(text);
       return address && this.#links.probe(address);
     };
     const { clock } = this.ports;
-    const binding = new ClusterBinding({ clock, bootstrap: bootstrap.map(formatAddress), clusterId, probe });
+    const binding = new ClusterBinding({
+      clock,
+      bootstrap: bootstrap.map(formatAddress),
+      clusterId,
+      movesToAnyCluster,
+      probe,
+    });
     this.onClose(() => binding.close());
     return binding;
   }

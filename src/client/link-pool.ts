@@ -16,6 +16,7 @@ export interface PoolOptions extends Omit<LinkOptions, 'address' | 'onClosed' | 
 }
 
 const NO_TOPICS = { topics: [], allowAutoTopicCreation: false };
+const PROBE = { ...NO_TOPICS, includeRestoredFrom: true };
 
 const unreachable = (address: string, message: string, cause?: unknown): ClientError =>
   new ClientError('unreachable', message, { addresses: [address], cause });
@@ -74,7 +75,7 @@ export class LinkPool {
   async probe(address: Address): Promise<ClusterView | null> {
     const ask = async (opening: Promise<BrokerLink>): Promise<ClusterView> => {
       const link = await opening;
-      return this.#viewOf(link).finally(() => link.close());
+      return this.#viewOf(link, PROBE).finally(() => link.close());
     };
     try {
       return this.#isClosed ? null : await this.#open(address, () => undefined, ask);
@@ -146,7 +147,7 @@ export class LinkPool {
     return link;
   }
 
-  async #viewOf(link: BrokerLink): Promise<ClusterView> {
-    return clusterViewOf(await link.request(API_TABLE.metadata.schema, NO_TOPICS, this.#options.requestTimeoutMs));
+  async #viewOf(link: BrokerLink, request = NO_TOPICS): Promise<ClusterView> {
+    return clusterViewOf(await link.request(API_TABLE.metadata.schema, request, this.#options.requestTimeoutMs));
   }
 }

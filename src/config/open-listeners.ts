@@ -1,15 +1,11 @@
 /** Finds ports that other machines can use without authenticating or without TLS, for the node's log and `flotilla doctor`. */
-import { formatAddress } from '../platform/ports/index.ts';
+import { formatAddress, isLoopback } from '../platform/ports/index.ts';
 import { nodePorts } from './listeners.ts';
 import type { NodePorts, PortConfig } from './listeners.ts';
 import { PASSWORD_PROTOCOLS, PROTOCOLS } from './protocols.ts';
 import { adminRequiresLogin } from './admin-access.ts';
 
-const LOOPBACK = /^(localhost|::1|(::ffff:)?127(\.\d{1,3}){3})$/i;
-
-export function isLoopback(host: string): boolean {
-  return LOOPBACK.test(host);
-}
+export { isLoopback };
 
 export function requiresCertificate({ tls }: PortConfig): boolean {
   return tls?.clientAuth === 'required' && tls.acceptsPlaintext !== true;

@@ -38,7 +38,7 @@ async function replace(cluster: SimCluster) {
   await cluster.startAll();
 }
 
-it('consume --follow moves to a new cluster and decodes with its schemas, and other commands stay', async () => {
+it('consume --follow moves to a restored cluster and decodes with its schemas, and other commands stay', async () => {
   const { cluster, register } = await startRegistry();
   const [following, staying] = [open(cluster), open(cluster)];
   const fill = async (field: string) => {
@@ -49,8 +49,11 @@ it('consume --follow moves to a new cluster and decodes with its schemas, and ot
   await cluster.wait(staying.context.access.topicNames());
   const done = consume(following.context, 't', { follow: true, from: 'beginning', decode: true, max: 2 });
   await cluster.until(() => following.output() !== '', 5000, 'the first record');
+  const { clusterId } = cluster.image();
   await replace(cluster);
   await fill('new');
+  const restored = [{ key: 'cluster.restored.from', value: clusterId }];
+  await cluster.wait(open(cluster).context.access.admin.alterConfigs({ kind: 'broker', node: null }, restored));
   await cluster.wait(done);
   expect(following.output()).toBe('{"old":1}\n{"new":1}\n');
   expect(following.notes[0]).toContain(`continuing with cluster ${cluster.image().clusterId}`);
@@ -75,7 +78,7 @@ it('consume --group reads a recreated topic from its start, also after a rebalan
   expect(output()).toBe('c\nd\ne\n');
 });
 
-it('a status comes from the first cluster until that is replaced at its addresses', async () => {
+it('a status comes from the first cluster until that is replaced at its addresses on loopback', async () => {
   const cluster = new SimCluster({ seed: 1, nodes: 1 });
   const statusOf = (clusterId: string, addresses: readonly string[]) => ({
     ...cannedStatus,
@@ -84,8 +87,8 @@ it('a status comes from the first cluster until that is replaced at its addresse
     controller: 1,
     brokers: addresses.map((admin, at) => ({ ...cannedStatus.brokers[0], node: at + 1, admin, fenced: false })),
   });
-  const own = ['a:1', 'b:1'];
-  const served = { 'a:1': statusOf('own', own), 'b:1': statusOf('own', own) };
+  const own = ['localhost:1', 'localhost:2'];
+  const served = { 'localhost:1': statusOf('own', own), 'localhost:2': statusOf('own', own) };
   const ask = async (address: string) => served[address] ?? Promise.reject(new CliError(EXIT.unreachable, 'refused'));
   const ports = cluster.clientPorts();
   const access = new ClusterAccess({ ports, bootstrap: [], adminAddresses: own, ask, timeoutMs: 1000 });
@@ -94,11 +97,11 @@ it('a status comes from the first cluster until that is replaced at its addresse
   access.expectCluster('stopped', (id) => found.push(id));
   const shown = async () => (await cluster.wait(access.status())).clusterId;
   expect(await shown()).toBe('own');
-  served['a:1'] = statusOf('other', ['x:1']);
+  served['localhost:1'] = statusOf('other', ['x:1']);
   expect(await shown()).toBe('own');
   await cluster.run(2000);
-  delete served['b:1'];
+  delete served['localhost:2'];
   await expect(shown()).rejects.toThrow();
-  served['a:1'] = statusOf('restored', own);
+  served['localhost:1'] = statusOf('restored', own);
   expect([await shown(), notes.length, found]).toEqual(['restored', 1, ['own']]);
 });

@@ -47,6 +47,8 @@ const EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
     '/voterContact/voters []int32 false   false',
     '/voterContact/missing []int32 false   false',
   ],
+  'request Metadata': ['/includeRestoredFrom bool false 10000 false false'],
+  'response Metadata': ['/restoredFrom string false 10000  false'],
   'request UnregisterBroker': ['/includeReason bool false 10000 false false'],
   'response UnregisterBroker': ['/reason string false 10000  false'],
   'request DescribeGroups': ['/includeLeader bool false 10000 false false'],

@@ -3,6 +3,8 @@ import {
   AUTOPILOT,
   AUTOPILOT_FACTOR,
   PLACEMENT_CONFIGS,
+  RESTORED_FROM,
+  restoredFromAfter,
   subscriptionsOf,
   userNames,
 } from '../../cluster/metadata/index.ts';
@@ -22,12 +24,18 @@ const alone = (record: MetadataRecord): Entry => [record];
 /** Throttles of moves and cordons belong to the old nodes. The settings of Autopilot do not. */
 export function clusterConfigEntries({ image, nodes }: RestorePlan): readonly Entry[] {
   const configs = new Map(image.clusterConfigs);
+  configs.delete(RESTORED_FROM);
   const factor = configs.get(DEFAULT_FACTOR);
   // No topic could be created with it, and a lowered value would stay when the cluster grows.
   if (factor !== undefined && Number(factor) > nodes) configs.set(AUTOPILOT_FACTOR, factor).delete(DEFAULT_FACTOR);
   return [...configs]
     .filter(([key]) => key.startsWith(AUTOPILOT) || !PLACEMENT_CONFIGS.some((each) => each.key === key))
     .map(([key, value]) => alone({ kind: 'config-set', scope: { kind: 'cluster' }, key, value }));
+}
+
+/** It lets the clients of the backup's cluster in, so it is written last. */
+export function restoredFromEntry(image: MetadataImage): Entry {
+  return alone({ kind: 'config-set', scope: { kind: 'cluster' }, key: RESTORED_FROM, value: restoredFromAfter(image) });
 }
 
 /** They keep new queues from repeating the job ids of deleted tubes. */

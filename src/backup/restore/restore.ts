@@ -8,6 +8,7 @@
  */
 import { ClientError, findCoordinator, ImportAdmin } from '../../client/index.ts';
 import { collisionKey, ID_MARGINS, metadataClock, queueMode, skipSchemaIds } from '../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { totalBytes } from '../manifest.ts';
 import type { Manifest } from '../manifest.ts';
@@ -59,7 +60,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRep
   const { plan, coordinators, losses, stranded } = prepared;
   const writtenBytes = options.dryRun
     ? 0
-    : await write(options, prepared, (text) => onWarning(`not restored: ${text}`));
+    : await write({ ...options, onWarning }, prepared, (text) => onWarning(`not restored: ${text}`));
   return {
     backup: manifest.id,
     timeMs: manifest.timeMs,
@@ -131,7 +132,17 @@ async function write(options: RestoreOptions, prepared: Prepared, onSkipped: (te
   await send([...definitions.routingEntries(plan), ...security]);
   checkpoint();
   await finish(admin, topics);
+  if (full && plan.records && !sameCluster) await admitClients(options, image);
   return writtenBytes;
+}
+
+/** The restore is complete and cannot be repeated, so a failure is only a warning. */
+async function admitClients({ client, onWarning }: RestoreOptions, image: MetadataImage): Promise<void> {
+  const [result] = await Promise.allSettled([sendMetadata(client, [definitions.restoredFromEntry(image)])]);
+  const reason = result.status === 'fulfilled' ? result.value.skipped[0] : String(result.reason);
+  if (reason === undefined) return;
+  // A node that does not know the config lists all others after a semicolon.
+  onWarning?.(`running clients will not move to this cluster, so restart them: ${reason.split(';')[0]}`);
 }
 
 async function finish(admin: ImportAdmin, topics: readonly PlannedTopic[]): Promise<void> {

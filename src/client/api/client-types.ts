@@ -43,6 +43,8 @@ export interface ConnectOptions {
   readonly clientId?: string | undefined;
   /** The client uses no other cluster, not even one that was restored at the same addresses. Default: the first that responds. */
   readonly clusterId?: string | undefined;
+  /** If its cluster is gone, the client continues in any other at its addresses. By default that must be a restore of its own. */
+  readonly anyCluster?: boolean | undefined;
   readonly tls?: boolean | TlsOptions | undefined;
   readonly sasl?: SaslOptions | undefined;
   /** How long each call may take, with its retries. 0: one attempt. Default: 30 seconds. */

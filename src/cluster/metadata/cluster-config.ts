@@ -8,6 +8,7 @@ import { INT32_MAX, invalidConfigValue, LONG_MAX } from './config-definition.ts'
 import type { ConfigDefinition } from './config-definition.ts';
 import { TOPIC_CONFIGS } from './topic-config.ts';
 import { PLACEMENT_CONFIGS } from './placement-config.ts';
+import { RESTORED_FROM_CONFIG } from './restored-from.ts';
 
 const OWN: readonly ConfigDefinition[] = [
   {
@@ -107,6 +108,7 @@ export const CLUSTER_CONFIGS: readonly ConfigDefinition[] = [
   ),
   ...OWN,
   ...PLACEMENT_CONFIGS,
+  RESTORED_FROM_CONFIG,
 ];
 
 const BY_KEY: ReadonlyMap<string, ConfigDefinition> = new Map(CLUSTER_CONFIGS.map((each) => [each.key, each]));

@@ -96,6 +96,7 @@ export {
   PLACEMENT_CONFIGS,
   REASSIGNMENT_RATE,
 } from './placement-config.ts';
+export { RESTORED_FROM, restoredFromAfter } from './restored-from.ts';
 export { AUTOPILOT_MODES } from './autopilot-types.ts';
 export {
   autopilotMode,

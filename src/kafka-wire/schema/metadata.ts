@@ -19,6 +19,7 @@ export const metadata = {
     allowAutoTopicCreation: 'bool 4+ = true',
     includeClusterAuthorizedOperations: 'bool 8-10',
     includeTopicAuthorizedOperations: 'bool 8+',
+    includeRestoredFrom: 'bool 9+ tag 10000 = false',
   },
   response: {
     throttleTimeMs: 'int32 3+ = 0',
@@ -48,6 +49,8 @@ export const metadata = {
     }),
     clusterAuthorizedOperations: 'int32 8-10 = -2147483648',
     errorCode: 'int16 13+',
+    /** Flotilla's own: the config `cluster.restored.from`, if the request asks for it. */
+    restoredFrom: 'string 9+ tag 10000',
   },
 } as const satisfies ApiSchema;
 

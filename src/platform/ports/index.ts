@@ -14,7 +14,7 @@ export type { Host } from './host.ts';
 export type { BodyProgress, HttpAnswer, HttpAnswerer, HttpRequest, HttpSocket, HttpWrite } from './http-port.ts';
 export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-port.ts';
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
-export { formatAddress, ListenError } from './network.ts';
+export { formatAddress, isLoopback, ListenError } from './network.ts';
 export { longNow } from './long-periods.ts';
 export { Periodic } from './periodic.ts';
 export { RetryDelay, retryDelayMs } from './retry-delay.ts';

@@ -104,3 +104,9 @@ export interface Network {
     failed: (reason: CloseReason, tlsFailure?: string) => void,
   ): { cancel(): void };
 }
+
+const LOOPBACK = /^(localhost|::1|(::ffff:)?127(\.\d{1,3}){3})$/i;
+
+export function isLoopback(host: string): boolean {
+  return LOOPBACK.test(host);
+}

@@ -440,7 +440,12 @@ it('restores users, ACLs, quotas and cluster configs, but only for a super user,
   ]);
   const restored = target.cluster.image();
   expect(restored.security).toMatchObject({ acls: security.acls, quotas: security.quotas });
-  expect(restored.clusterConfigs).toEqual(new Map([['autopilot.replication.factor', '3']]));
+  expect(restored.clusterConfigs).toEqual(
+    new Map([
+      ['autopilot.replication.factor', '3'],
+      ['cluster.restored.from', backup.manifest.clusterId],
+    ]),
+  );
   expect([...(await target.wait(login(target.cluster, 'alice').refresh(null))).topics.keys()]).toEqual(['t']);
 });
 

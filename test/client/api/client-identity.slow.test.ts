@@ -3,6 +3,9 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { deduplicate } from '../../../src/client/api/deduplicate.ts';
 import { MOVE_AFTER_MS, openClient, passwordLogin } from '../../../src/client/index.ts';
+import { Backup } from '../../rigs/restore-rig.ts';
+
+const ANY = { movesToAnyCluster: true };
 
 function application(cluster: SimCluster, options = {}, name = 'app') {
   const errors = [];
@@ -64,7 +67,7 @@ it('neither sends to nor takes from another cluster under a stale name', async (
 
 it('waits five minutes for its own cluster, and starts over when that responds', async () => {
   const { own, other, theirs, resolve } = await twoClusters();
-  const { client, kafka, moves } = application(own);
+  const { client, kafka, moves } = application(own, ANY);
   const queue = await own.wait(client.queue('jobs'));
   const lose = async () => {
     resolve(1);
@@ -157,7 +160,7 @@ it('does not take an entry of its bootstrap list for a node of its cluster', asy
 
 it('moves at once to a new cluster at its addresses, with new producer ids and without its locks', async () => {
   const cluster = await started();
-  const { client, moves } = application(cluster);
+  const { client, moves } = application(cluster, ANY);
   const queue = await cluster.wait(client.queue('jobs'));
   await cluster.wait(queue.sendBulk([{ value: 'held' }, { value: 'running' }]));
   await cluster.wait(client.atomically((tx) => tx.send(queue, 'waiting')));
@@ -186,7 +189,7 @@ it('moves at once to a new cluster at its addresses, with new producer ids and w
 
 it('does not blame the former cluster for a send that times out after a move', async () => {
   const cluster = await started();
-  const { client, moves } = application(cluster);
+  const { client, moves } = application(cluster, ANY);
   const queue = await cluster.wait(client.queue('jobs'));
   await cluster.wait(queue.send('before'));
   cluster.kill(1);
@@ -200,23 +203,47 @@ it('does not blame the former cluster for a send that times out after a move', a
 
 it('moves within a call that has one attempt', async () => {
   const cluster = await started();
-  const { client } = application(cluster, { callTimeoutMs: 0 });
+  const { client } = application(cluster, { ...ANY, callTimeoutMs: 0 });
   await cluster.wait(client.createTopic('old'));
   await replace(cluster);
   expect(await cluster.wait(client.listTopics())).toEqual([]);
 });
 
-it('never moves with clusterId', async () => {
+it.each([true, false])('never moves to an unrelated cluster, with clusterId: %s', async (isPinned) => {
   const cluster = await started();
   const { clusterId } = cluster.image();
-  const { client, moves } = application(cluster, { clusterId });
+  const { client, moves } = application(cluster, isPinned ? { clusterId } : {});
   await cluster.wait(client.produce('t', 'before'));
   await replace(cluster);
   for (const pauseMs of [0, MOVE_AFTER_MS + 20_000]) {
     await cluster.run(pauseMs);
-    expect((await cluster.wait(failureOf(client.listTopics()))).message).toContain(`cluster ${clusterId} is expected`);
+    expect((await cluster.wait(failureOf(client.listTopics()))).message).toContain(
+      `cluster ${cluster.image().clusterId}, but cluster ${clusterId} is expected`,
+    );
   }
   expect(moves()).toEqual([]);
+});
+
+it('waits for a whole restore, also of a restore, and follows neither a part of it nor a copy elsewhere', async () => {
+  const cluster = await started();
+  const { client, moves } = application(cluster);
+  await cluster.wait(client.produce('t', 'before'));
+  const backup = await Backup.of({ cluster });
+  const staging = await backup.replacement({}, 'staging');
+  await backup.restore(staging);
+  cluster.world.network.resolve(cluster.clientMachine('app'), cluster.host(1), staging.cluster.machine(1));
+  await cluster.run(MOVE_AFTER_MS + 20_000);
+  const second = await Backup.of(staging);
+  staging.cluster.kill(1);
+  cluster.world.network.resolve(cluster.clientMachine('app'), cluster.host(1), cluster.machine(1));
+  cluster.machine(1).wipe();
+  await cluster.startAll();
+  await second.restore({ cluster }, { only: ['users'] });
+  expect((await cluster.wait(failureOf(client.produce('t', 'early')))).message).toContain('is now cluster');
+  expect(moves()).toEqual([]);
+  await second.restore({ cluster });
+  expect(await cluster.wait(client.produce('t', 'after'))).toMatchObject({ offset: 1 });
+  expect(moves().length).toBe(1);
 });
 
 it('gives each message the id of its topic, so that deduplicate handles those of a recreated one', async () => {

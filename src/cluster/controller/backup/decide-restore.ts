@@ -2,7 +2,7 @@
  * Adds the metadata of a backup: configs, subscriptions, routing, schemas, users, ACLs and quotas.
  *
  * The command carries the records that would rebuild it. Each passes the checks of the command that usually writes it, and an entry
- * that exists is never changed, so the command can be repeated.
+ * that exists is never changed, so the command can be repeated. Only `cluster.restored.from` is replaced.
  */
 import { clusterLimit, noMemoryFor, registryBytesMax } from '../../memory/index.ts';
 import { Buffer } from 'node:buffer';
@@ -16,6 +16,7 @@ import {
   permissionKey,
   QUEUE_NUMBERS,
   quotaKey,
+  RESTORED_FROM,
   subscriptionsOf,
 } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
@@ -178,7 +179,7 @@ function judgeConfig(image: MetadataImage, record: RecordOf<'config-set'>, conte
   const isGroup = scope.kind === 'group';
   const subject = `config ${key} of ${isGroup ? `group ${scope.groupId}` : 'the cluster'}`;
   const existing = (isGroup ? image.groupConfigs.get(scope.groupId) : image.clusterConfigs)?.get(key);
-  if (existing !== undefined) return keep(subject, existing, value);
+  if (existing !== undefined && key !== RESTORED_FROM) return keep(subject, existing, value);
   const resource: ConfigResource = isGroup ? scope : { kind: 'broker', node: null };
   const resources = [{ resource, replaceAll: false, changes: [{ key, operation: 'set', value } as const] }];
   return verdictOf(

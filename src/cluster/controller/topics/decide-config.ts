@@ -6,12 +6,14 @@
  * elects where nobody could lead. A higher minimum adds nobody to the ELR: records may have committed without those replicas.
  */
 import type { NodeId } from '../../../../raft/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import {
   alteredConfigs,
   applyRecords,
   AUTOPILOT,
   AUTOPILOT_DEAD_MS,
   AUTOPILOT_FACTOR,
+  RESTORED_FROM,
   clusterConfigDefinition,
   groupConfigDefinition,
   invalidClusterConfig,
@@ -176,7 +178,11 @@ function findTarget(image: MetadataImage, resource: ConfigResource): Target | Re
       invalid: invalidGroupConfig,
     };
   }
-  const shared = { definitionOf: clusterConfigDefinition, invalid: invalidClusterConfig };
+  const invalid = (key: string, value: string): string | null =>
+    key === RESTORED_FROM && image.featureLevel < FeatureLevel.V9
+      ? `${key} needs feature level ${FeatureLevel.V9}: run \`flotilla cluster upgrade\``
+      : invalidClusterConfig(key, value);
+  const shared = { definitionOf: clusterConfigDefinition, invalid };
   if (resource.node === null) return { scope: { kind: 'cluster' }, configs: image.clusterConfigs, ...shared };
   if (!image.brokers.has(resource.node)) return refusal('unknown-broker', `no broker ${resource.node} is registered`);
   const configs = image.brokerConfigs.get(resource.node) ?? new Map<string, string>();
@@ -197,6 +203,7 @@ const CLUSTER_WIDE: readonly string[] = [
   AUTOPILOT_DEAD_MS,
   AUTOPILOT_FACTOR,
   PREFERRED_RACKS,
+  RESTORED_FROM,
 ];
 
 function invalidOwnConfig(key: string, value: string): string | null {

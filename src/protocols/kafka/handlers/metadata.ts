@@ -7,7 +7,7 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import { inSlicesIfLong, mapRows, Scheduler } from '../../../../storage/index.ts';
 import type { Steps } from '../../../../storage/index.ts';
-import { brokersOn, invalidTopicName, isOfflineReplica } from '../../../cluster/metadata/index.ts';
+import { brokersOn, invalidTopicName, isOfflineReplica, RESTORED_FROM } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../../cluster/metadata/index.ts';
 import { ADMISSION } from '../../../cluster/serving/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
@@ -165,6 +165,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       controllerId: listedController(live, controller, broker.self),
       topics: request.includeTopicAuthorizedOperations ? topics.map(withOperations) : topics,
       errorCode: 0,
+      restoredFrom: request.includeRestoredFrom ? (image.clusterConfigs.get(RESTORED_FROM) ?? '') : '',
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),
     });
   }
