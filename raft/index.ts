@@ -16,6 +16,7 @@ export type {
   Message,
   PreVote,
   PreVoteReply,
+  Removals,
   Reset,
   SnapshotChunk,
   SnapshotMeta,

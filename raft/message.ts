@@ -62,6 +62,13 @@ export interface AppendHeader {
   /** Round of the leader's read-index and check-quorum; echoed (0: none). */
   readonly round: number;
 }
+/** What compaction has removed from a log. */
+export interface Removals {
+  /** No record is left that another one below this offset has outdated. */
+  readonly cleanEnd: Offset;
+  /** Tombstones and transaction markers below this offset may have expired. */
+  readonly goneEnd: Offset;
+}
 export interface Append extends AppendHeader {
   readonly kind: 'append';
   /**
@@ -70,6 +77,8 @@ export interface Append extends AppendHeader {
    */
   readonly terms: readonly TermStart[];
   readonly batches: readonly BatchPosition[];
+  /** Only with batches from the compacted part of the leader's log (`compacted-copy.ts`). */
+  readonly removals?: Removals | undefined;
 }
 
 /** How an append ended at the follower. */

@@ -159,6 +159,8 @@ export interface CoreState {
   readonly log: LogView;
   /** Voters while the log names none. */
   initialVoters: readonly Voter[] | null;
+  /** The lowest `Removals.cleanEnd` of the leaders that this log was copied from since it was empty; 0 if that is unknown. */
+  copyCleanEnd: Offset;
   /** See the input `election-floor`. */
   electionFloor: LogPosition | null;
   /** In memory, ahead of `issued` until the next persist. In isr groups also what metadata says. */

@@ -18,6 +18,7 @@
  */
 import { assert } from './assert.ts';
 import type { BatchPosition } from './batch-position.ts';
+import { mustRestartCopy, noteCopySource } from './compacted-copy.ts';
 import type { NodeId, Offset, Term } from './ids.ts';
 import { floorOfTerm, lastPosition, newestTerm, termAt, termBefore } from './log-view.ts';
 import { mayRecordMatch, needsMatch, recordMatch } from './matched-term.ts';
@@ -140,6 +141,13 @@ function copyAnew(state: CoreState, from: NodeId, append: Append): void {
   sendInTerm(state, from, replyOf(state, append, { kind: 'diverged', hint: lastPosition(state.log) }));
 }
 
+/** Gives up a copy that is committed, but too short to continue. Until metadata confirms the leader, it asks again. */
+function restartCopy(state: CoreState, from: NodeId, append: Append): void {
+  if (isUnannounced(state)) return;
+  state.highWatermark = state.log.start;
+  copyAnew(state, from, append);
+}
+
 function assertRising(append: Append): void {
   let end = append.prevOffset;
   for (const batch of append.batches) {
@@ -209,6 +217,7 @@ function takeBatches(state: CoreState, append: Append, { verified, missing }: Wa
     if (!cutTo(state, kept)) return null;
     // A term that was opened here and never written in (this node led it) stands in the way of an older batch: it goes.
     if (newestTerm(log) > first.term) writeTruncation(state, log.end);
+    noteCopySource(state, append);
     writeBatches(state, missing, append.terms);
     return log.end;
   }
@@ -315,6 +324,10 @@ export function onAppend(
   if (foreign && state.log.start < walked.verified && walked.verified < compactedEnd) {
     if (isUnannounced(state)) return;
     if (isOutlived(state)) return copyAnew(state, from, append);
+  }
+  if (append.removals !== undefined && walked.missing.length > 0) {
+    const kept = Math.max(walked.verified, foreign ? 0 : state.highWatermark) as Offset;
+    if (mustRestartCopy(state, append, kept)) return restartCopy(state, from, append);
   }
   const verified = takeBatches(state, append, walked, foreign);
   if (verified === null) return;

@@ -95,6 +95,7 @@ export function createCore(config: GroupConfig, recovered: RecoveredLog, now: Mi
     durableEnd: log.end,
     durableStart: log.start,
     highWatermark,
+    copyCleanEnd: 0 as Offset,
     commitsPaused: false,
     role: idle,
     peers: new Map(),

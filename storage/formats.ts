@@ -18,3 +18,5 @@ export const CHECKSUMS_FORMAT = 5;
 export const LISTS_FORMAT = 6;
 /** The node id in the sequence file. It tells whose directory it is when the key-value store is lost. */
 export const OWNER_FORMAT = 8;
+/** `tombstonesGoneEnd` in group records. */
+export const TOMBSTONES_FORMAT = 9;

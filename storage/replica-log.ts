@@ -20,6 +20,7 @@ import type {
   LogPosition,
   Offset,
   RecoveredLog,
+  Removals,
   TermStart,
   ByteCount,
 } from '../raft/index.ts';
@@ -215,7 +216,8 @@ export interface PrefixState extends LogPosition {
   readonly state: Uint8Array;
 }
 
-export interface ReplicaLog {
+/** Its `Removals` include those of the leaders that it was copied from. */
+export interface ReplicaLog extends Removals {
   readonly group: GroupId;
   readonly logStart: Offset;
   readonly logEnd: Offset;
@@ -252,6 +254,8 @@ export interface ReplicaLog {
   /** Why batches of this use and size must not be appended now; null if they may. */
   refusal(use: SpaceUse, bytes: number): string | null;
   persist(change: LogChange, done: () => void): void;
+  /** The batches that were just persisted come from a log with these removals. */
+  inheritRemovals(source: Removals): void;
   /**
    * Batches from the one that contains or follows `from`. Answers at once from the in-memory tail, otherwise with a
    * promise (which rejects with the log's failure). Stops before a hole. Empty when `from` ≥ limit.end.

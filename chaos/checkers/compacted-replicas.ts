@@ -29,6 +29,8 @@ interface Copy extends LoggedRecords {
 /** All replicas of compacted topics that run. What anybody can read has been read before. */
 export async function compactedReplicas(cluster: SimCluster, history: History): Promise<void> {
   const keyed = new KeyedRecords(history);
+  // A repair does not tell its log which tombstones the donor had removed.
+  const mayHaveRepaired = cluster.numbers().some((node) => cluster.machine(node).disk.damages > 0);
   for (const topic of cluster.image()?.topicsById.values() ?? []) {
     if (topic.configs.get('cleanup.policy')?.includes('compact') !== true) continue;
     const label = history.label(topic.name, topic.id);
@@ -47,8 +49,10 @@ export async function compactedReplicas(cluster: SimCluster, history: History): 
         );
         const { start, end } = copy;
         if (rule !== null && history.isOwed(label, index))
-          keyed.judgeLog(`${name} on node ${node}`, { topic: label, partition: index, start, end, values }, (offset) =>
-            history.compacted.wasPassedOver(group, offset),
+          keyed.judgeLog(
+            `${name} on node ${node}`,
+            { topic: label, partition: index, start, end, values },
+            (offset) => mayHaveRepaired && history.compacted.wasPassedOver(group, offset),
           );
       }
       for (const one of copies)

@@ -319,10 +319,17 @@ export class Invariants {
     return seen;
   }
 
+  /** A follower may give up all of a compacted log while that lacks committed records, because it then counts for no election. */
+  #restartsCopy({ log, group, leads }: Replica, truncateTo: number | null): boolean {
+    if (truncateTo !== log.logStart || leads || !(log.settings.compact || log.goneEnd > 0)) return false;
+    return log.logEnd < (this.#committed.of(group)?.end ?? 0);
+  }
+
   #listenToLog(id: PartitionId, replica: Replica, seen: Seen): void {
     const { log, group } = replica;
     const persist = log.persist.bind(log);
     log.persist = (change, done) => {
+      if (this.#restartsCopy(replica, change.truncateTo)) seen.highWatermark = log.logStart;
       // The same step may write it again, so that nothing is seen of it afterwards; a crash in between would show it.
       if (change.truncateTo !== null && change.truncateTo < seen.highWatermark && !this.#committed.isUnclean(replica))
         violated(

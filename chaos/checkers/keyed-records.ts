@@ -164,7 +164,6 @@ export class KeyedRecords {
     const back = same.find(
       ({ offset, isTombstone }) => offset < tombstone.offset && !isTombstone && values.has(offset),
     );
-    // Whoever lags for longer than tombstones live never hears of it: as in Kafka.
     if (back !== undefined && !passedOver(tombstone.offset))
       violated('D10', `${where} has ${describe(back)}, which ${describe(tombstone)} had deleted`);
   }

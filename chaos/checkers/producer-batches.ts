@@ -1,7 +1,8 @@
 /**
  * Exactly once, in the log itself: what idempotent producers wrote, by the headers of the batches.
  *
- *   E1  each (producer id, producer epoch, sequence) stands at most once, and none is left out between two that stand
+ *   E1  each (producer id, producer epoch, sequence) stands at most once, and none is left out between two that stand; only
+ *       other records may reuse the sequences of the batch before
  *   E2  behind a batch of one producer epoch stands none of an older one
  *
  * Whether what was acknowledged stands there, at the offset that the answer to a repeat named, is told by the records' values
@@ -21,6 +22,8 @@ interface LastBatch {
   readonly next: number | null;
   /** Offsets that are missing before the batch that set `next`. */
   readonly missed: number;
+  readonly sequence: number | null;
+  readonly recordsSum: number | undefined;
 }
 
 /**
@@ -30,7 +33,7 @@ interface LastBatch {
 export function judgeProducers(where: string, batches: readonly LoggedBatch[], compacted = false): void {
   const missing = compacted ? missingBefore(batches.filter(({ isEmpty }) => isEmpty !== true)) : null;
   const last = new Map<number, LastBatch>();
-  for (const { base, end, producer } of batches) {
+  for (const { base, end, producer, recordsSum } of batches) {
     if (producer === null) continue;
     const { id, epoch, sequence } = producer;
     const before = last.get(id);
@@ -45,13 +48,21 @@ export function judgeProducers(where: string, batches: readonly LoggedBatch[], c
     const lacks = missed - (before?.missed ?? 0);
     const isNext = (first: number, from: number): boolean => (first - from + SEQUENCE_LIMIT) % SEQUENCE_LIMIT <= lacks;
     if (sequence !== null && expected !== null) checked('E1');
-    if (sequence !== null && expected !== null && !isNext(sequence, expected))
+    const next = sequence === null ? expected : (sequence + (end - base)) % SEQUENCE_LIMIT;
+    const isReused = sequence === before?.sequence && next === expected && recordsSum !== before.recordsSum;
+    if (sequence !== null && expected !== null && !isReused && !isNext(sequence, expected))
       violated(
         'E1',
         `${where}: producer ${id} epoch ${epoch} wrote sequence ${sequence} at ${base}; after offset ${before?.base} it must be ${expected}`,
       );
-    const next = sequence === null ? expected : (sequence + (end - base)) % SEQUENCE_LIMIT;
-    last.set(id, { epoch, next, base, missed: sequence === null ? (before?.missed ?? missed) : missed });
+    last.set(id, {
+      epoch,
+      next,
+      base,
+      sequence,
+      recordsSum,
+      missed: sequence === null ? (before?.missed ?? missed) : missed,
+    });
   }
 }
 

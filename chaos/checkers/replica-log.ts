@@ -3,6 +3,7 @@
  */
 import { crc32c } from '../../storage/index.ts';
 import {
+  BATCH_HEADER_SIZE,
   isEmptyBatch,
   markerCoordinatorEpoch,
   readBatchHeader,
@@ -35,6 +36,8 @@ export interface LoggedBatch {
   readonly term: number;
   /** CRC32C of all bytes. */
   readonly sum: number;
+  /** CRC32C of its records. */
+  readonly recordsSum?: number;
   /** The one that the batch itself names. */
   readonly crc: number;
   /** It only takes up offsets: a repair keeps the end of a compacted segment with such a batch. */
@@ -75,7 +78,17 @@ export async function readWholeLog(replica: Replica): Promise<WholeLog> {
     const header = readBatchHeader(its);
     // A replica keeps no sequences of imported producers.
     const producer = isImportedProducer(header.producerId) ? null : producerOf(header, its);
-    batches.push({ base, end: next, term, sum: crc32c(its), crc: header.crc, isEmpty: isEmptyBatch(its), producer });
+    const recordsSum = crc32c(its.subarray(BATCH_HEADER_SIZE));
+    batches.push({
+      base,
+      end: next,
+      term,
+      sum: crc32c(its),
+      recordsSum,
+      crc: header.crc,
+      isEmpty: isEmptyBatch(its),
+      producer,
+    });
   });
   // A read skips what is trimmed meanwhile.
   if (replica.log.logStart !== start) return readWholeLog(replica);

@@ -12,11 +12,12 @@
  * | distant-joiner      | what who is to join says of its log is old when it is heard                            | KIP-107       |
  * | term-alone          | a candidate dies with a term that nobody else has heard of                               | Raft 5.1      |
  * | last-in-sync-stops  | the set is its leader, which is told to stop while followers are up and yet to join      | found here    |
+ * | interrupted-copy    | the leader of a compacted log stops while a replaced disk has copied a part of it        | found here    |
  *
  * Most need a controller that has no replica of the partition: clusters of five show them more often.
  */
 import type { Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
-import { block, duration, nameOf, partitionOfSomething, pick, slowLink } from './harm.ts';
+import { allWhole, block, duration, nameOf, partitionOfSomething, pick, slowLink } from './harm.ts';
 import type { FaultContext } from './harm.ts';
 import { isProposed, once, part, slow, trio } from './recipe-steps.ts';
 
@@ -28,7 +29,8 @@ export type InSyncRecipeName =
   | 'forgotten-leader'
   | 'distant-joiner'
   | 'term-alone'
-  | 'last-in-sync-stops';
+  | 'last-in-sync-stops'
+  | 'interrupted-copy';
 
 interface Scene {
   readonly partition: PartitionRecord;
@@ -229,6 +231,26 @@ function lastInSyncStops(context: FaultContext): void {
   once(context, areBack, milliseconds, () => act({ kind: 'stop', node: leader }));
 }
 
+function interruptedCopy(context: FaultContext): void {
+  const { cluster, random, budget, act, restart } = context;
+  const compacted = [...(cluster.image()?.topicsById.values() ?? [])]
+    .filter(({ internal, configs }) => !internal && configs.get('cleanup.policy')?.includes('compact') === true)
+    .flatMap(({ partitions }) => partitions);
+  const found = allWhole(cluster) ? trio(context, pick(random, compacted)) : null;
+  const node = pick(random, found?.followers ?? []);
+  if (found === null || node === null || !budget.mayWipe(node) || !act({ kind: 'kill', node })) return;
+  const { partition, leader } = found;
+  act({ kind: 'wipe', node });
+  restart(node, duration(random, 20, 500));
+  slow(context, leader, node, 30, 5000);
+  const hasBegun = (): boolean =>
+    (cluster.node(node)?.node.hosting.partition(partition.topicId, partition.index)?.logEnd ?? 0) > 0;
+  once(context, hasBegun, 5000, () => {
+    apart(context, leader, node, 2000);
+    act({ kind: 'stop', node: leader });
+  });
+}
+
 export const IN_SYNC_RECIPES: Readonly<Record<InSyncRecipeName, (context: FaultContext) => void>> = {
   'open-proposal': openProposal,
   'late-proposal': lateProposal,
@@ -237,5 +259,6 @@ export const IN_SYNC_RECIPES: Readonly<Record<InSyncRecipeName, (context: FaultC
   'forgotten-leader': forgottenLeader,
   'distant-joiner': distantJoiner,
   'term-alone': termAlone,
+  'interrupted-copy': interruptedCopy,
   'last-in-sync-stops': lastInSyncStops,
 };

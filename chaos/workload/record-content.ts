@@ -17,9 +17,16 @@ export function contentOf(number: number, padding: number, timestamp: number): R
 
 const COLD_KEYS = 10;
 const HOT_KEYS = 3;
+/** Keys that are written once are deleted so many of them later. */
+const ONCE_KEYS = 12;
 
-/** The same in a compacted topic: few keys are overwritten all the time, others seldom, and some of both are deleted. */
+/** The same in a compacted topic: few keys are overwritten all the time, others seldom or never, and some of each are deleted. */
 export function keyedContentOf(number: number, padding: number, timestamp: number): RecordContent {
+  if (number % 8 === 2) {
+    const tombstone = number % 16 === 10;
+    const key = `once${Math.floor(number / 16) - (tombstone ? ONCE_KEYS : 0)}`;
+    return { ...contentOf(number, padding, timestamp), key, tombstone };
+  }
   const turn = Math.floor(number / 4);
   const key = number % 4 === 0 ? `cold${turn % COLD_KEYS}` : `hot${number % HOT_KEYS}`;
   return { ...contentOf(number, padding, timestamp), key, tombstone: number % 4 < 2 && turn % 3 === 0 };

@@ -15,6 +15,10 @@ export interface SequencedBatch {
   readonly bytes: Uint8Array;
   readonly records: readonly SentRecord[];
   inFlight: boolean;
+  sends: number;
+  /** The batch whose sequences it has taken. */
+  readonly replaces?: SequencedBatch;
+  isReplaced?: true;
   /** Where it was acknowledged; null: it was not. */
   base: number | null;
 }
@@ -79,6 +83,16 @@ export class SequencedRow {
     return batch;
   }
 
+  /** Other records with the sequences of the newest batch. Null if a copy of that may still arrive. */
+  reuse(history: History, life: ProducerLife, now: number, wallNow: number): SequencedBatch | null {
+    const replaces = this.done.at(-1);
+    if (replaces?.sends !== 1 || replaces.isReplaced === true || !this.idle) return null;
+    replaces.isReplaced = true;
+    const batch = { ...this.make(history, life, replaces.first, replaces.records.length, now, wallNow), replaces };
+    this.unacked.push(batch);
+    return batch;
+  }
+
   /** A batch with another sequence number than the next one. */
   astray(history: History, life: ProducerLife, ahead: number, now: number, wallNow: number): SequencedBatch {
     return this.make(history, life, this.#next + ahead, 1, now, wallNow);
@@ -108,6 +122,6 @@ export class SequencedRow {
     });
     const values = records.map(({ id }) => ({ key: null, value: Buffer.from(id), timestamp: wallNow }));
     const producer = { id: life.id, epoch: life.epoch, baseSequence: first };
-    return { first, bytes: buildBatch({ records: values, producer }), records, inFlight: false, base: null };
+    return { first, bytes: buildBatch({ records: values, producer }), records, inFlight: false, sends: 0, base: null };
   }
 }

@@ -1,9 +1,9 @@
 /**
  * An idempotent producer as the protocol allows it to be, and not as well-behaved clients are: several requests in flight, lost
  * connections, repeats of what was acknowledged, gaps, new epochs and those who still write with the old one, ids left behind with
- * batches under way, and used again later.
+ * batches under way, and used again later. Like kafkajs, it also reuses sequences for other records.
  *
- *   E1 each sequence number is in the log once, and a repeat is answered with the first offset; a gap is refused
+ *   E1 each record is in the log once, and a repeat is answered with the first offset; a gap is refused
  *   E2 nothing of an older epoch is written once the newer one has written
  */
 import { ClientError } from '../../src/client/index.ts';
@@ -24,12 +24,13 @@ interface Answer {
   readonly baseOffset: number;
 }
 
-type Act = 'send' | 'repeat' | 'gap' | 'old-epoch' | 'new-epoch' | 'new-id' | 'lose-connections' | 'zombie';
+type Act = 'send' | 'repeat' | 'reuse' | 'gap' | 'old-epoch' | 'new-epoch' | 'new-id' | 'lose-connections' | 'zombie';
 
 /** As often as each is drawn. */
 const ACTS: Readonly<Record<Act, number>> = {
   send: 30,
   repeat: 4,
+  reuse: 2,
   gap: 3,
   'old-epoch': 2,
   'new-epoch': 1,
@@ -51,10 +52,15 @@ const NEVER: ReadonlySet<number> = new Set([
   errorCode('INVALID_REQUIRED_ACKS'),
 ]);
 
+interface SequencedOptions extends TopicUserOptions {
+  /** Whether a stored batch may be unreadable, so that the broker cannot tell other records from it. */
+  readonly mayBeDamaged?: () => boolean;
+}
+
 export class SequencedWriter extends PacedUser {
   readonly #home: WorkloadHome;
   readonly #history: History;
-  readonly #options: TopicUserOptions;
+  readonly #options: SequencedOptions;
   readonly #client: KafkaClient;
   readonly #links: RawLinks;
   #life: ProducerLife | null = null;
@@ -69,7 +75,7 @@ export class SequencedWriter extends PacedUser {
   /** Repeats that were answered with the first offset, gaps and old epochs that were refused. */
   recognized = 0;
 
-  constructor(home: WorkloadHome, history: History, options: TopicUserOptions) {
+  constructor(home: WorkloadHome, history: History, options: SequencedOptions) {
     super(home, options);
     this.#home = home;
     this.#history = history;
@@ -95,6 +101,8 @@ export class SequencedWriter extends PacedUser {
         return this.#send(life, row);
       case 'repeat':
         return this.#repeat(row);
+      case 'reuse':
+        return this.#reuse(life, row);
       case 'gap':
         return this.#gap(life, row);
       case 'old-epoch':
@@ -158,9 +166,16 @@ export class SequencedWriter extends PacedUser {
     if (row.failed || row.recovering || row.span >= REMEMBERED) return;
     // Of a producer that it does not know, a broker takes any number for the first: a second batch must not overtake that one.
     if (row.done.length === 0 && row.unacked.length > 0) return;
+    // The next sequence is valid with or without a batch that reuses one, so it could overtake that too.
+    if (row.unacked[0]?.replaces !== undefined) return;
     const { clock } = this.#client.ports;
     row.next(this.#history, life, 1 + this.#options.random.below(4), this.#home.world.now(), clock.wallNow());
     await this.#transmit(row);
+  }
+
+  async #reuse(life: ProducerLife, row: SequencedRow): Promise<void> {
+    const wallNow = this.#client.ports.clock.wallNow();
+    if (row.reuse(this.#history, life, this.#home.world.now(), wallNow) !== null) await this.#transmit(row);
   }
 
   /** Sends what is not under way, in order. */
@@ -189,6 +204,13 @@ export class SequencedWriter extends PacedUser {
   }
 
   #acknowledge(row: SequencedRow, batch: SequencedBatch, base: number): void {
+    if (base === batch.replaces?.base) {
+      if (this.#options.mayBeDamaged?.() !== true)
+        violated('E1', `${nameOf(batch)} was taken for a retry of ${nameOf(batch.replaces)}`);
+      for (const record of batch.records) this.#history.fail(record, 'taken for a retry', false);
+      row.unacked = row.unacked.filter((other) => other !== batch);
+      return;
+    }
     const now = this.#home.world.now();
     for (const [index, record] of batch.records.entries()) this.#history.ack(record, base + index, now);
     row.acknowledge(batch, base);
@@ -216,6 +238,7 @@ export class SequencedWriter extends PacedUser {
 
   /** Null: nobody knows. */
   async #produce(row: SequencedRow, batch: SequencedBatch): Promise<Answer | null> {
+    batch.sends += 1;
     const { topic, partition } = row.place;
     const leader = this.#client.leaderOf(topic, partition)?.leader ?? null;
     const address = leader === null ? undefined : this.#client.metadata.brokers.get(leader);
@@ -243,7 +266,7 @@ export class SequencedWriter extends PacedUser {
   async #repeat(row: SequencedRow): Promise<void> {
     const batch = row.done[this.#options.random.below(Math.max(1, row.done.length))];
     const newest = row.done.at(-1);
-    if (batch === undefined || !row.idle) return;
+    if (batch === undefined || batch.isReplaced === true || !row.idle) return;
     await this.#trick(row, batch, ({ errorCode: code, baseOffset }) => {
       // What is sent meanwhile may arrive before it, and push it out of what the broker remembers.
       const isNewest = row.idle && row.done.at(-1) === newest;

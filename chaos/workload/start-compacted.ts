@@ -16,6 +16,7 @@ import type { CompactedShape, WorkloadShape } from './workload-shape.ts';
 
 const TOPIC = { topic: 'k', partitions: 2 };
 const AT_ONCE = 4;
+const LATE_CLEANER_MS = 30_000;
 /** Of each partition of a topic whose beginning goes away by itself: a few records. */
 export const RETENTION_BYTES = 1000;
 
@@ -27,6 +28,8 @@ export async function prepareCompacted(
   const { backoffMs, minLagMs, tombstonesMs } = shape;
   const changes = [{ key: 'log.cleaner.backoff.ms', value: String(backoffMs) }];
   await stage.wait(stage.admin.alterConfigs({ kind: 'broker', node: null }, changes));
+  const late = [{ key: 'log.cleaner.backoff.ms', value: String(LATE_CLEANER_MS) }];
+  if (shape.lateCleaner === true) await stage.wait(stage.admin.alterConfigs({ kind: 'broker', node: 1 }, late));
   stage.history.compacted.add(TOPIC.topic, { tombstonesGo: tombstonesMs < NEVER_MS, keepsAll: minLagMs === NEVER_MS });
   return configsOf(shape);
 }

@@ -42,6 +42,8 @@ export interface CompactedShape {
   readonly compression: 'producer' | 'lz4';
   /** The transactions' topic `x` is compacted too; absent: no. */
   readonly transactions?: boolean;
+  /** The cleaner of node 1 is far behind the others; absent: no. */
+  readonly lateCleaner?: boolean;
 }
 
 /** How eagerly the nodes compact the logs of their coordinators. */
@@ -214,6 +216,7 @@ function drawCompacted(random: Random): CompactedShape {
     tombstonesMs: oneOf(random, 0, 1000, 5000, NEVER_MS, NEVER_MS),
     compression: oneOf(random, 'producer', 'producer', 'lz4'),
     transactions: random.below(2) === 0,
+    lateCleaner: random.below(3) === 0,
   };
 }
 

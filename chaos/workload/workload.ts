@@ -9,6 +9,7 @@
 import { assert } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import type { NewTopic } from '../../src/client/index.ts';
+import { SimCluster } from '../cluster/index.ts';
 import { compactCoordinatorLogs } from './coordinator-logs.ts';
 import { IdCollector } from './id-collector.ts';
 import { LogTrimmer } from './log-trimmer.ts';
@@ -286,7 +287,9 @@ function startUnusualClients({ stage, shape, pace, random }: Start): void {
   const topic = { topic: 't', partitions: shape.main.partitions, pace };
   for (let index = 1; index <= shape.sequenced; index += 1) {
     const name = `sequenced${index}`;
-    const options = { name, ...topic, random: random(name), everyMs: 80 };
+    const mayBeDamaged = (): boolean =>
+      !(cluster instanceof SimCluster) || cluster.numbers().some((node) => cluster.machine(node).disk.damages > 0);
+    const options = { name, ...topic, random: random(name), everyMs: 80, mayBeDamaged };
     stage.workers.push(new SequencedWriter(cluster, history, options).start());
   }
   if (!shape.rude) return;

@@ -1348,6 +1348,12 @@ export namespace flotilla {
             /** Append terms. */
             terms: flotilla.peer.TermStart.$Properties[];
 
+            /** Append cleanEnd. */
+            cleanEnd: number;
+
+            /** Append goneEnd. */
+            goneEnd: number;
+
             /**
              * Encodes the specified Append message. Does not implicitly {@link flotilla.peer.Append.verify|verify} messages.
              * @param message Append message or plain object to encode
@@ -1401,6 +1407,12 @@ export namespace flotilla {
 
                 /** Append terms */
                 terms?: (flotilla.peer.TermStart.$Properties[]|null);
+
+                /** Append cleanEnd */
+                cleanEnd?: (number|null);
+
+                /** Append goneEnd */
+                goneEnd?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

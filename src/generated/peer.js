@@ -1925,6 +1925,8 @@ export const flotilla = $root.flotilla = (() => {
             Append.prototype.round = 0;
             Append.prototype.batches = $util.emptyArray;
             Append.prototype.terms = $util.emptyArray;
+            Append.prototype.cleanEnd = 0;
+            Append.prototype.goneEnd = 0;
             Append.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1954,6 +1956,10 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.terms != null && message.terms.length)
                     for (let i = 0; i < message.terms.length; ++i)
                         $root.flotilla.peer.TermStart.encode(message.terms[i], writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+                if (message.cleanEnd != null && $Object.hasOwnProperty.call(message, "cleanEnd") && (typeof message.cleanEnd === "object" ? message.cleanEnd.low || message.cleanEnd.high : message.cleanEnd !== 0))
+                    writer.uint32(/* id 11, wireType 0 =*/88).uint64(message.cleanEnd);
+                if (message.goneEnd != null && $Object.hasOwnProperty.call(message, "goneEnd") && (typeof message.goneEnd === "object" ? message.goneEnd.low || message.goneEnd.high : message.goneEnd !== 0))
+                    writer.uint32(/* id 12, wireType 0 =*/96).uint64(message.goneEnd);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2072,6 +2078,24 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.terms && message.terms.length))
                                 message.terms = [];
                             message.terms.push($root.flotilla.peer.TermStart.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.cleanEnd = value;
+                            else
+                                delete message.cleanEnd;
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.goneEnd = value;
+                            else
+                                delete message.goneEnd;
                             continue;
                         }
                     }

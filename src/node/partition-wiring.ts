@@ -6,6 +6,7 @@ import { hasAbsentReplica } from '../cluster/metadata/index.ts';
 import {
   Hosting,
   dependsOn,
+  exchangeVoterEnds,
   isLowOnSpace,
   NodeBackups,
   partitionSettings,
@@ -67,6 +68,7 @@ export function makeHosting(
       isHeld: (id) => parts.later.backups.holds.covers(id),
       dependsOnLowNodes: (id) => dependsOnNodes(parts.later, id, parts.later.withoutSpace.latest.sends),
       hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(parts.image(), topicId, index),
+      askVotersEnd: exchangeVoterEnds(parts.rpc, (topicId, index) => parts.later.hosting.partition(topicId, index)),
       onQuorumLeader: (partition) => parts.requests.reportQuorumLeader(partition),
     },
     openLog: (group, directory, settings) => parts.found.open(group, directory, settings),

@@ -63,3 +63,4 @@ export { whyOutOfSync } from './quorum/quorum-in-sync.ts';
 export { QueueHoles } from './recovery/queue-holes.ts';
 export { forceVoters, resetTerm } from './recovery/reset-quorum.ts';
 export { WITHHELD_REMEDY } from './hosting/withheld-topics.ts';
+export { exchangeVoterEnds } from './quorum/voter-ends.ts';

@@ -11,7 +11,7 @@
  * Nothing above the high watermark is ever returned by `read`. Once it has `failed`, nothing is served or acknowledged.
  */
 import { endOfTerm, offset as toOffset, present, termBefore } from '../../raft/index.ts';
-import type { ByteCount, Offset, Term } from '../../raft/index.ts';
+import type { ByteCount, NodeId, Offset, Term } from '../../raft/index.ts';
 import type { BatchRun, CompactionLimits, CompactionNeed } from '../../storage/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
@@ -86,6 +86,8 @@ export interface PartitionHooks {
   readonly dependsOnLowNodes?: (id: PartitionId) => boolean;
   /** Whether another replica may lack committed records. */
   readonly hasAbsentReplica?: (id: PartitionId) => boolean;
+  /** Resolves to the leader's `votersEnd`, or to null if it does not say. */
+  readonly askVotersEnd?: (leader: NodeId, id: PartitionId) => Promise<number | null>;
 }
 
 /** How a reader sees the partition; null: it does not say. */
@@ -122,6 +124,7 @@ export class Partition {
   #state: ReplicaState = OPENING;
   /** Where this leader is to move the log start once no pin holds it back. */
   #wantedLogStart = 0;
+  #toldVotersEnd = 0;
 
   constructor(
     id: PartitionId,
@@ -460,10 +463,29 @@ export class Partition {
   /** A replica that never receives a tombstone or a marker would keep the deleted key, or the open transaction. */
   keepsTombstones(): boolean {
     if (!this.#hooks.inSession() || this.#hooks.hasAbsentReplica?.(this.id) === true) return true;
-    // A quorum commits without a voter that is still listed as in sync. Only the leader knows.
-    const cleanableEnd = Math.min(this.replica.log.closedSegmentEnds().at(-1) ?? 0, this.#highWatermark);
-    const { leader, peers } = this.replica.status();
-    return leader === null || peers.some(({ isVoter, matchOffset }) => isVoter && matchOffset < cleanableEnd);
+    // A quorum commits without a voter that is still listed as in sync.
+    return this.replica.status().leader === null || this.votersEnd < this.#cleanableEnd;
+  }
+
+  get #cleanableEnd(): number {
+    return Math.min(this.replica.log.closedSegmentEnds().at(-1) ?? 0, this.#highWatermark);
+  }
+
+  /** Every voter has the records below it. A follower of a quorum topic knows only what `askVotersEnd` has learned. */
+  get votersEnd(): number {
+    if (this.#leading === null && this.#settings.minInsyncReplicas === null) return this.#toldVotersEnd;
+    const voters = this.replica.status().peers.filter(({ isVoter }) => isVoter);
+    return Math.min(this.#highWatermark, ...voters.map(({ matchOffset }) => matchOffset));
+  }
+
+  /** Call it before `compactionNeed`. Null: the answer would change nothing. */
+  askVotersEnd(): Promise<void> | null {
+    const { askVotersEnd } = this.#hooks;
+    const isQuorumFollower = this.#leading === null && this.#settings.minInsyncReplicas === null;
+    if (!isQuorumFollower || !this.#settings.log.compact || this.failed !== null) return null;
+    const { leader } = this.replica.status();
+    if (askVotersEnd === undefined || leader === null || this.#toldVotersEnd >= this.#cleanableEnd) return null;
+    return askVotersEnd(leader, this.id).then((end) => void (this.#toldVotersEnd = end ?? this.#toldVotersEnd));
   }
 
   /** Null: there is nothing to compact. */
@@ -508,6 +530,7 @@ export class Partition {
         this.#producers.grew(notice.batches);
         return this.#reportPins();
       case 'log-cut':
+        this.#toldVotersEnd = Math.min(this.#toldVotersEnd, notice.end);
         this.queueHooks?.onTruncated();
         this.#producers.rebuild();
         return this.#wake();

@@ -8,7 +8,7 @@
  */
 import { assert, byteCount, METADATA_GROUP, offset } from '../../raft/index.ts';
 import { SyncRefused } from '../disk.ts';
-import type { ByteCount, GroupId, LogPosition, Offset, RecoveredLog, TermStart } from '../../raft/index.ts';
+import type { ByteCount, GroupId, LogPosition, Offset, RecoveredLog, Removals, TermStart } from '../../raft/index.ts';
 import { marksHole } from '../batch/index.ts';
 import { headerOf } from '../batches-of.ts';
 import { REBUILD_FORMAT } from '../formats.ts';
@@ -36,7 +36,14 @@ import { Scheduler } from '../scheduler.ts';
 import type { FileRegion } from '../zero-copy.ts';
 import { FileMoves } from './compaction/file-moves.ts';
 import type { FileMove } from './compaction/file-moves.ts';
-import { compactedAtMost, encodeGroupRecord, groupKey, reachedBy, rewrittenFrom } from './checkpoint/group-record.ts';
+import {
+  compactedAtMost,
+  encodeGroupRecord,
+  groupKey,
+  reachedBy,
+  rewrittenFrom,
+  tombstonesGoneEnd,
+} from './checkpoint/group-record.ts';
 import type { GroupRecord, Reached } from './checkpoint/group-record.ts';
 import { effectiveSettings, recoveredOf } from './log-beginning.ts';
 import { captureOf } from './checkpoint/log-capture.ts';
@@ -366,6 +373,23 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.#record.compactedEnd;
   }
 
+  get cleanEnd(): Offset {
+    return offset(Math.max(this.#record.cleaned, this.goneEnd));
+  }
+
+  get goneEnd(): Offset {
+    return tombstonesGoneEnd(this.#record);
+  }
+
+  inheritRemovals({ goneEnd }: Removals): void {
+    const end = offset(Math.min(goneEnd, this.logEnd));
+    if (end <= this.goneEnd) return;
+    this.#record = { ...this.#record, tombstonesGoneEnd: end };
+    this.#environment.changed(this);
+    // The journal does not have it. A copy that is interrupted earlier starts again anyway.
+    if (end === goneEnd) this.#environment.requestCheckpoint();
+  }
+
   noteHighWatermark(highWatermark: Offset): void {
     if (highWatermark === this.#highWatermark) return;
     this.#note(() => (this.#highWatermark = highWatermark));
@@ -511,7 +535,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
   issued(capture: LogCapture): GroupRecord {
     const segments = this.#moves.patched(capture.record.segments);
     const { moving, cleaned, compactedEnd, leftovers } = this.#record;
-    this.#record = { ...capture.record, segments, moving, cleaned, compactedEnd, leftovers };
+    const gone = { tombstonesGoneEnd: this.#record.tombstonesGoneEnd };
+    this.#record = { ...capture.record, ...gone, segments, moving, cleaned, compactedEnd, leftovers };
     return { ...this.#record, compactedEnd: this.#heldCompactedEnd ?? compactedEnd };
   }
 

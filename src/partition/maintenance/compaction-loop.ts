@@ -113,6 +113,8 @@ export class CompactionLoop {
       partition.producers.checkExpiry();
       await partition.rollIfOld(wallNow);
       partition.producers.saveOutcomes();
+      const asking = partition.askVotersEnd();
+      if (asking !== null) await asking;
     }
     const done = new Set<Partition>();
     for (let next = this.#filthiest(done); next !== null && !this.#stopped; next = this.#filthiest(done)) {

@@ -74,6 +74,8 @@ export const FeatureLevel = {
    *   and the calls `children-*`.
    * - Queues: the note `finished/purged`. Calls: `job-page`, `count-finished`, `purge-finished`, `change-jobs`, the `only` of
    *   `bulk-step`, and the `tag`, `origins` and `appendedBefore` of `browse`.
+   * - The cluster config `cluster.restored.from`.
+   * - `tombstonesGoneEnd` in group records.
    */
   V9: 9,
 } as const;

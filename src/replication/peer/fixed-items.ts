@@ -38,11 +38,13 @@ function writeNumbers(writer: ByteWriter, ...values: readonly number[]): void {
   }
 }
 
+const hasFixedLayout = ({ terms, removals }: Append): boolean => terms.length === 0 && removals === undefined;
+
 export function writeFixedItem(writer: ByteWriter, item: FrameItem): void {
   if (item.kind === 'post') {
     writer.varint(Kind.Post);
     writer.bytes(item.body);
-  } else if (item.kind === 'message' && item.message.kind === 'append' && item.message.terms.length === 0) {
+  } else if (item.kind === 'message' && item.message.kind === 'append' && hasFixedLayout(item.message)) {
     const { term, progressId, prevOffset, prevTerm, termStart, highWatermark, logStart, round, batches } = item.message;
     writer.varint(Kind.Append);
     writer.text(item.group);

@@ -63,6 +63,8 @@ function messageOf(item: WireItem): Message | null {
 function decodeAppend(wire: flotilla.peer.Append.$Properties): Append {
   const prevOffset = offset(whole(wire.prevOffset, 'prevOffset'));
   const logStart = offset(whole(wire.logStart, 'logStart'));
+  const cleanEnd = offset(whole(wire.cleanEnd, 'cleanEnd'));
+  const goneEnd = offset(whole(wire.goneEnd, 'goneEnd'));
   return checkBatches({
     kind: 'append',
     term: term(whole(wire.term, 'term')),
@@ -75,6 +77,7 @@ function decodeAppend(wire: flotilla.peer.Append.$Properties): Append {
     round: whole(wire.round, 'round'),
     batches: (wire.batches ?? []).map(decodeBatch),
     terms: wire.terms?.length ? decodeTerms(prevOffset, wire.terms) : NO_TERMS,
+    ...((cleanEnd > 0 || goneEnd > 0) && { removals: { cleanEnd, goneEnd } }),
   });
 }
 

@@ -87,6 +87,7 @@ function encodeAppend(message: Append): flotilla.peer.Append.$Properties {
     batches: [...message.batches],
     // Mostly there are none.
     terms: message.terms.length === 0 ? null : [...message.terms],
+    ...message.removals,
   };
 }
 

@@ -497,6 +497,8 @@ export class Replica {
         this.input({ kind: 'persisted', sequence: effect.sequence });
       },
     );
+    const removals = this.#received?.message.removals;
+    if (removals !== undefined && append.length > 0) this.log.inheritRemovals(removals);
     if (effect.truncateTo !== null || effect.reset !== null) {
       this.#notices.push({ kind: 'log-cut', end: effect.reset?.end ?? present(effect.truncateTo, 'truncation') });
     }
@@ -525,17 +527,19 @@ export class Replica {
   #sendBatches(effect: SendBatches, reservation: Reservation | undefined): void {
     const { bytesMax } = reservation ?? effect;
     const from = effect.header.prevOffset;
+    // Taken before the read, which may still see what a running compaction removes.
+    const { cleanEnd } = this.log;
     const run = this.log.read(from, { end: this.log.logEnd, bytesMax, atLeastOne: true, failsAtHole: true });
-    if (!(run instanceof Promise)) return this.#sendRun(effect, fromInsideGap(run, from), reservation);
+    if (!(run instanceof Promise)) return this.#sendRun(effect, fromInsideGap(run, from), cleanEnd, reservation);
     this.#options.turns.countRead(effect.peer, run).then(
-      (batches) => this.#sendRun(effect, fromInsideGap(batches, from), reservation),
+      (batches) => this.#sendRun(effect, fromInsideGap(batches, from), cleanEnd, reservation),
       (error: unknown) => {
         if (this.#closed) return;
         if (error instanceof RangeDamaged) {
           const follower = this.status().peers.find(({ peer }) => peer === effect.peer);
           const maySkip = this.#options.maySkip?.(error.hole, from, follower?.logStart ?? from);
           const mark = maySkip === true ? holeMarkRun(this.#core, from, error.hole) : null;
-          if (mark !== null) return this.#sendRun(effect, mark, reservation);
+          if (mark !== null) return this.#sendRun(effect, mark, cleanEnd, reservation);
           reservation?.settle(0);
           return this.#nothingSent(effect);
         }
@@ -548,7 +552,7 @@ export class Replica {
     );
   }
 
-  #sendRun(effect: SendBatches, run: BatchRun, reservation: Reservation | undefined): void {
+  #sendRun(effect: SendBatches, run: BatchRun, cleanEnd: Offset, reservation: Reservation | undefined): void {
     reservation?.settle(run.bytes);
     if (this.#closed) return;
     const { header, peer } = effect;
@@ -559,6 +563,7 @@ export class Replica {
     const { highWatermark } = this;
     const batches = run.positions;
     const end = batches.at(-1)?.end ?? prevOffset;
+    const { goneEnd } = this.log;
     // Named one by one: a spread is many times slower, and this runs for every batch and follower.
     const message: Append = {
       kind: 'append',
@@ -572,6 +577,7 @@ export class Replica {
       round,
       terms: effect.terms.length === 0 ? effect.terms : effect.terms.filter(({ start }) => start < end),
       batches,
+      removals: prevOffset < cleanEnd || prevOffset < goneEnd ? { cleanEnd, goneEnd } : undefined,
     };
     if (!this.#options.transport.send(peer, this.group, message, run.buffers, run)) return this.#nothingSent(effect);
     if (this.group !== METADATA_GROUP) this.#options.turns.onBatchesSent();

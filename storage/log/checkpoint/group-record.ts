@@ -7,7 +7,7 @@
 import { groupId, offset, term } from '../../../raft/index.ts';
 import type { GroupId, HardState, LogPosition, Offset, TermStart, Voter } from '../../../raft/index.ts';
 import type { ListSummary } from '../../batch-list/batch-list.ts';
-import { AGES_FORMAT, LISTS_FORMAT } from '../../formats.ts';
+import { AGES_FORMAT, LISTS_FORMAT, TOMBSTONES_FORMAT } from '../../formats.ts';
 import { isJsonObject, isListOf, isName, isVoter, isVoters, isWhole, readJson } from '../../json.ts';
 import type { FlushPolicy, LogFailure } from '../../replica-log.ts';
 import { termBefore } from '../../segment/batch-place.ts';
@@ -31,6 +31,8 @@ export interface GroupRecord {
   readonly cleaned: Offset;
   /** How far passes had looked that replaced a segment, those that never ended included; see `ReplicaLog.compactedEnd`. */
   readonly compactedEnd: Offset;
+  /** See `Removals.goneEnd`. Absent if it was stored in an earlier format; read it with {@link tombstonesGoneEnd}. */
+  readonly tombstonesGoneEnd?: Offset | undefined;
   /** Of the last compaction. Absent if there was none, or it was stored in an earlier format. */
   readonly leftovers?: Leftovers | undefined;
   /** Saved states: name and ends, ascending. */
@@ -77,10 +79,20 @@ export function storedFailure(failure: LogFailure | null): LogFailure | null {
 export const GROUP_PREFIX = 'group/';
 export const GROUP_PREFIX_END = 'group0';
 
+/** Without a stored value, any tombstone that was compacted may be gone. */
+export function tombstonesGoneEnd(record: GroupRecord): Offset {
+  return record.tombstonesGoneEnd ?? record.cleaned;
+}
+
 /** The record of a log that is cut at `end`: no pass has seen what is written there from now on. */
 export function compactedAtMost(record: GroupRecord, end: Offset): GroupRecord {
   const atMost = (seen: Offset): Offset => offset(Math.min(seen, end));
-  return { ...record, cleaned: atMost(record.cleaned), compactedEnd: atMost(record.compactedEnd) };
+  return {
+    ...record,
+    cleaned: atMost(record.cleaned),
+    compactedEnd: atMost(record.compactedEnd),
+    tombstonesGoneEnd: atMost(tombstonesGoneEnd(record)),
+  };
 }
 
 /** The record of a log whose records from `from` on were replaced: no pass has cleaned them, and no saved state has seen them. */
@@ -131,6 +143,7 @@ interface GroupJson {
   /** Absent: 0. */
   readonly cleaned?: number;
   readonly compactedEnd?: number;
+  readonly tombstonesGoneEnd?: Offset | undefined;
   readonly states: GroupRecord['states'];
   readonly lossy: boolean;
   readonly gaps: boolean;
@@ -180,6 +193,7 @@ export function encodeGroupRecord(record: GroupRecord, formatVersion: number): B
     moving: record.moving,
     cleaned: record.cleaned,
     compactedEnd: record.compactedEnd,
+    ...(formatVersion >= TOMBSTONES_FORMAT && { tombstonesGoneEnd: record.tombstonesGoneEnd }),
     states: record.states,
     lossy: record.lossy,
     gaps: record.gaps,
@@ -227,6 +241,7 @@ export function decodeGroupRecord(bytes: Uint8Array): GroupRecord | string {
     moving: json.moving,
     cleaned: offset(json.cleaned ?? 0),
     compactedEnd: offset(json.compactedEnd ?? json.cleaned ?? 0),
+    tombstonesGoneEnd: json.tombstonesGoneEnd,
     states: json.states,
     lossy: json.lossy,
     gaps: json.gaps,
@@ -299,6 +314,7 @@ const FORM: { readonly [Name in Exclude<keyof GroupJson, 'version'>]: Check } = 
   moving: isWholeList,
   cleaned: (value) => value === undefined || isWhole(value),
   compactedEnd: (value) => value === undefined || isWhole(value),
+  tombstonesGoneEnd: (value) => value === undefined || isWhole(value),
   states: listOf(isTuple(isName, isWholeList)),
   lossy: isFlag,
   gaps: isFlag,

@@ -80,7 +80,12 @@ export function* cleanBatch(
   return (yield* withHorizon(left, kept.bytes, moment)) ?? batch;
 }
 
-const hasExpired = (horizon: number, moment: CleaningMoment): boolean =>
+/** Whether cleaning this batch may remove a tombstone or a marker for its age. */
+export function losesExpired(header: BatchHeader, moment: Omit<CleaningMoment, 'keepsPlace'>): boolean {
+  return header.recordCount > 0 && header.hasDeleteHorizon && hasExpired(header.baseTimestamp, moment);
+}
+
+const hasExpired = (horizon: number, moment: Omit<CleaningMoment, 'keepsPlace'>): boolean =>
   !moment.keepsTombstones && horizon < moment.wallNow;
 
 interface Kept {

@@ -37,7 +37,7 @@ import type { SpaceAccount, TakeSpace } from '../../space-account.ts';
 import type { Steps } from '../../steps.ts';
 import type { WorkBudget } from '../../work-budget.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
-import { cleanBatch, seeKeys } from './cleaning.ts';
+import { cleanBatch, losesExpired, seeKeys } from './cleaning.ts';
 import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { KeyOffsets } from './key-offsets.ts';
 import { LeftoverTracker } from './leftovers.ts';
@@ -222,12 +222,18 @@ async function cleanGroup(pass: Pass, group: Group, take: TakeSpace): Promise<nu
   const { log, keys, transactions, kept, options } = pass;
   const { set } = log;
   const end = group.at(-1)?.end;
+  let goneEnd = 0;
   const clean = function* (batch: Buffer): Steps<Buffer | null> {
     const header = readBatchHeader(batch);
     if (header.baseOffset >= pass.end) return batch;
     const isLast = header.baseOffset + header.lastOffsetDelta + 1 === end;
     const keepsPlace = isLast || (transactions.isLastOfProducer(header) && kept.needsLastBatch(header));
     const left = yield* cleanBatch(batch, keys, transactions, { ...options, keepsPlace });
+    if (left !== batch && losesExpired(header, options)) {
+      // A marker goes once its transaction is outdated, perhaps by records far behind it.
+      const outdatedBelow = header.control ? log.record().cleaned : 0;
+      goneEnd = Math.max(goneEnd, outdatedBelow, Math.min(header.baseOffset + header.lastOffsetDelta + 1, pass.end));
+    }
     if (left === null) kept.noteDropped(header);
     else kept.noteKept(left === batch ? header : readBatchHeader(left));
     return left;
@@ -242,7 +248,7 @@ async function cleanGroup(pass: Pass, group: Group, take: TakeSpace): Promise<nu
   if (cleaned === null) return null;
   const isThere = (segment: Segment): boolean => set.segments.includes(segment) && set.segments.at(-1) !== segment;
   const mayStart = (): boolean => group.every(isThere) && !log.isCut() && group.at(-1)?.end === cleaned.end;
-  if (!(await swapSegments(log, { group, cleaned, end: pass.end, mayStart }))) return null;
+  if (!(await swapSegments(log, { group, cleaned, end: pass.end, goneEnd, mayStart }))) return null;
   return group.reduce((sum, segment) => sum + segment.bytes, -cleaned.bytes);
 }
 

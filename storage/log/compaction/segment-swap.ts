@@ -14,6 +14,7 @@ import { removeIndex } from '../../segment/segment-index.ts';
 import { CLEANED_SUFFIX } from '../../segment/segment-name.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
 import type { Segment } from '../../segment/segment.ts';
+import { tombstonesGoneEnd } from '../checkpoint/group-record.ts';
 import type { GroupRecord } from '../checkpoint/group-record.ts';
 import { moveCleanedList } from './cleaned-files.ts';
 import { moved } from './file-moves.ts';
@@ -39,6 +40,8 @@ export interface Swap {
   readonly cleaned: Segment;
   /** The new segment may lack records below this offset. */
   readonly end: Offset;
+  /** The new segment may lack tombstones and markers below this offset. */
+  readonly goneEnd?: number;
   /** Whether the new file still fits the log. Asked once, when all earlier work on the files is done. */
   readonly mayStart: () => boolean;
   /** Called before the first step and after the last, while reads wait. */
@@ -69,7 +72,7 @@ export async function swapSegments(log: SwappedLog, swap: Swap): Promise<boolean
 }
 
 /** A step that fails can be repeated. */
-function stepsOf(log: SwappedLog, { group, cleaned, end, before, after }: Swap): Step[] {
+function stepsOf(log: SwappedLog, { group, cleaned, end, goneEnd = 0, before, after }: Swap): Step[] {
   const { set } = log;
   const { disk, files } = set.ports;
   return [
@@ -78,8 +81,9 @@ function stepsOf(log: SwappedLog, { group, cleaned, end, before, after }: Swap):
       const move = { before: group.map((segment) => segment.summary()), after: cleaned.summary() };
       const record = log.record();
       const compactedEnd = offset(Math.max(record.compactedEnd, end));
+      const gone = { tombstonesGoneEnd: offset(Math.max(tombstonesGoneEnd(record), goneEnd)) };
       return log.store(
-        { ...record, segments: moved(record.segments, move), moving: [cleaned.base], compactedEnd },
+        { ...record, ...gone, segments: moved(record.segments, move), moving: [cleaned.base], compactedEnd },
         move,
       );
     },

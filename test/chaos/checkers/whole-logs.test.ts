@@ -35,6 +35,7 @@ describe('producers in a log', () => {
 
   it('a sequence that stands twice is E1', () => {
     expect(() => judgeProducers('t-0', [written(0, 1, 0), written(1, 2, 0)])).toThrow(/^E1: .*sequence 0 at 1/);
+    judgeProducers('t-0', [written(0, 1, 0), { ...written(1, 2, 0), recordsSum: 1 }]);
     expect(() => judgeProducers('t-0', [written(0, 2, 0), written(2, 4, 1)])).toThrow(/^E1: /);
   });
 

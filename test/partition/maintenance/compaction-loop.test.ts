@@ -36,6 +36,7 @@ function rigOf(
     return {
       id: { topic, index: 0 },
       keepsTombstones: () => false,
+      askVotersEnd: () => null,
       rollIfOld: () => Promise.resolve(),
       producers: { checkExpiry: () => undefined, saveOutcomes: () => undefined },
       compactionNeed: () => (left === 0 ? null : { dirtyBytes: 1, ratio: left, isDue: left > 0.5 }),

@@ -103,6 +103,9 @@ export class MemoryReplicaLog implements ReplicaLog {
   readonly refusal = () => this.failure?.reason ?? null;
   readonly check = () => Promise.resolve();
   readonly compactedEnd = offset(0);
+  readonly cleanEnd = offset(0);
+  readonly goneEnd = offset(0);
+  readonly inheritRemovals = (): void => undefined;
   readonly #clock: Clock;
   settings: LogSettings = PLAIN_LOG;
   failure: LogFailure | null = null;
