@@ -38,6 +38,11 @@ export interface SimClusterOptions extends SimNodesOptions {
   /** Size at which segments are closed; smaller than a configuration may say, so that a few records fill some. */
   readonly segmentBytes?: number | null;
   readonly sizes?: Sizes | undefined;
+  /**
+   * Nodes insist on `peer.tls` and `join`, as they do on a real network. Otherwise they act like those of a cluster that has grown
+   * without them.
+   */
+  readonly requiresSettings?: boolean;
   /** Opens the admin port of a node that has started. Absent: it stays closed. */
   readonly serveHttp?: (node: RunningNode['node']) => Promise<void>;
 }
@@ -139,8 +144,9 @@ export class SimCluster extends SimNodes {
     const { config } = result;
     const segmentBytes = this.#options.segmentBytes ?? config.topics.segmentBytes;
     const machine = nodeId(this.firstWorker(number));
+    const missingSettings = this.#options.requiresSettings === true ? config.missingSettings : [];
     const sized = withSizes(
-      { ...config, machine, topics: { ...config.topics, segmentBytes } },
+      { ...config, machine, missingSettings, topics: { ...config.topics, segmentBytes } },
       this.#options.sizes ?? {},
     );
     // Only a node that has lost a disk can have old peers to listen for.

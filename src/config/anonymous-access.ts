@@ -11,7 +11,7 @@ import { PROTOCOLS } from './protocols.ts';
 const requiresLogin = (listener: ListenerConfig): boolean => adminRequiresLogin([listener]);
 
 /** A listener on loopback may stay open beside those that require a login. */
-export function kafkaRequiresLogins({ listeners }: NodeConfig): boolean {
+export function kafkaRequiresLogins({ listeners }: Pick<NodeConfig, 'listeners'>): boolean {
   return listeners.some(requiresLogin) && listeners.every((each) => requiresLogin(each) || isLoopback(each.host));
 }
 

@@ -1,4 +1,5 @@
 /** The face of configuration: settings as they are written, and as a node uses them. */
+export { isSoleFounder } from './missing-settings.ts';
 export { nearest } from './nearest.ts';
 export { nodeConfig } from './node-config.ts';
 export type { InternalTopicSettings, NodeConfig, VoterAddress } from './node-config.ts';

@@ -5,6 +5,7 @@ import { byteCount, millis, nodeId } from '../../raft/index.ts';
 import type { ByteCount, Millis, NodeId } from '../../raft/index.ts';
 import type { FlushPolicy } from '../../storage/index.ts';
 import { parseAddress } from '../client/index.ts';
+import type { RequiredSetting } from '../cluster/metadata/index.ts';
 import type { Endpoint } from '../platform/ports/index.ts';
 import { settingsInForce } from './read-settings.ts';
 import type { ReadSettings, SettingInForce, Settings } from './read-settings.ts';
@@ -14,6 +15,7 @@ import { nodePorts } from './listeners.ts';
 import type { NodePorts } from './listeners.ts';
 import type { SecuritySettings } from '../security/index.ts';
 import { securitySettings } from './security-settings.ts';
+import { missingSettings } from './missing-settings.ts';
 import { isLoopback } from './open-listeners.ts';
 import { allowedHosts } from './admin-access.ts';
 
@@ -26,6 +28,8 @@ export interface NodeConfig extends NodePorts {
   readonly node: NodeId;
   /** The node id of the first worker of this node's machine. Nodes of one machine are one failure domain. */
   readonly machine: NodeId;
+  /** The nodes of its machine, and the secret by which they know each other. Absent: it has no supervisor. */
+  readonly workers?: { readonly nodes: readonly number[]; readonly key: string };
   readonly dataDirectory: string;
   readonly rebuildOnDamage: boolean;
   readonly clusterId: string | null;
@@ -42,6 +46,8 @@ export interface NodeConfig extends NodePorts {
   /** Peer addresses of the cluster to join. Empty: the node may create a cluster with `voters`. */
   readonly join: readonly Endpoint[];
   readonly votersFixed: boolean;
+  /** What it must set before its cluster grows beyond one machine, or raises its feature level above the floor. */
+  readonly missingSettings: readonly RequiredSetting[];
   /** These five repeat the settings for users of `flotilla/testing`; the node itself uses {@link NodePorts}. */
   readonly host: string;
   readonly advertisedHost: string;
@@ -306,19 +312,18 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
   const security = securitySettings(settings, problems);
   const adminAllowedHosts = allowedHosts(settings['admin.allowed.hosts'] as readonly string[] | null, problems);
   if (problems.length > 0) return { kind: 'invalid', problems };
+  const founding = { node, voters, join, settings: settingsInForce(read), ...ports };
   return {
     kind: 'config',
     config: {
-      node,
+      ...founding,
+      missingSettings: missingSettings(founding),
       machine: node,
       rebuildOnDamage: settings['data.rebuild.on.damage'] === true,
       dataDirectory: text('data.dir') ?? '',
       clusterId: text('cluster.id'),
       initialFeatureLevel: reading.optional('feature.level.initial'),
       autopilot: autopilotConfig(reading),
-      voters,
-      join,
-      ...ports,
       host,
       advertisedHost,
       kafkaPort: whole('kafka.port'),
@@ -350,7 +355,6 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
       mirrorSecretsDirectory: text('mirror.secrets.dir'),
       metadataSnapshotBytes: whole('metadata.snapshot.bytes'),
       scrub: { intervalMs: whole('log.scrub.interval.ms'), bytesPerSecond: whole('log.scrub.bytes.per.second') },
-      settings: settingsInForce(read),
     },
   };
 }

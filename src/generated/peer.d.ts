@@ -307,6 +307,9 @@ export namespace flotilla {
             /** Hello registeredPort. */
             registeredPort: number;
 
+            /** Hello machineKey. */
+            machineKey: string;
+
             /**
              * Encodes the specified Hello message. Does not implicitly {@link flotilla.peer.Hello.verify|verify} messages.
              * @param message Hello message or plain object to encode
@@ -357,6 +360,9 @@ export namespace flotilla {
 
                 /** Hello registeredPort */
                 registeredPort?: (number|null);
+
+                /** Hello machineKey */
+                machineKey?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -490,6 +496,9 @@ export namespace flotilla {
             /** Identity registeredEnd. */
             registeredEnd: number;
 
+            /** Identity missingSettings. */
+            missingSettings: string[];
+
             /**
              * Encodes the specified Identity message. Does not implicitly {@link flotilla.peer.Identity.verify|verify} messages.
              * @param message Identity message or plain object to encode
@@ -543,6 +552,9 @@ export namespace flotilla {
 
                 /** Identity registeredEnd */
                 registeredEnd?: (number|null);
+
+                /** Identity missingSettings */
+                missingSettings?: (string[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

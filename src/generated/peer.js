@@ -362,6 +362,7 @@ export const flotilla = $root.flotilla = (() => {
             Hello.prototype.registeredDirectory = "";
             Hello.prototype.registeredHost = "";
             Hello.prototype.registeredPort = 0;
+            Hello.prototype.machineKey = "";
             Hello.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -387,6 +388,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 8, wireType 2 =*/66).string(message.registeredHost);
                 if (message.registeredPort != null && $Object.hasOwnProperty.call(message, "registeredPort") && message.registeredPort !== 0)
                     writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.registeredPort);
+                if (message.machineKey != null && $Object.hasOwnProperty.call(message, "machineKey") && message.machineKey !== "")
+                    writer.uint32(/* id 10, wireType 2 =*/82).string(message.machineKey);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -495,6 +498,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.registeredPort = value;
                             else
                                 delete message.registeredPort;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.machineKey = value;
+                            else
+                                delete message.machineKey;
                             continue;
                         }
                     }
@@ -630,6 +642,7 @@ export const flotilla = $root.flotilla = (() => {
 
         peer.Identity = (function() {
             const Identity = function (properties) {
+                this.missingSettings = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -645,6 +658,7 @@ export const flotilla = $root.flotilla = (() => {
             Identity.prototype.maxLevel = 0;
             Identity.prototype.registeredTerm = 0;
             Identity.prototype.registeredEnd = 0;
+            Identity.prototype.missingSettings = $util.emptyArray;
             Identity.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -672,6 +686,9 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.registeredTerm);
                 if (message.registeredEnd != null && $Object.hasOwnProperty.call(message, "registeredEnd") && (typeof message.registeredEnd === "object" ? message.registeredEnd.low || message.registeredEnd.high : message.registeredEnd !== 0))
                     writer.uint32(/* id 10, wireType 0 =*/80).uint64(message.registeredEnd);
+                if (message.missingSettings != null && message.missingSettings.length)
+                    for (let i = 0; i < message.missingSettings.length; ++i)
+                        writer.uint32(/* id 11, wireType 2 =*/90).string(message.missingSettings[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -792,6 +809,14 @@ export const flotilla = $root.flotilla = (() => {
                                 message.registeredEnd = value;
                             else
                                 delete message.registeredEnd;
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.missingSettings && message.missingSettings.length))
+                                message.missingSettings = [];
+                            message.missingSettings.push(reader.stringVerify());
                             continue;
                         }
                     }

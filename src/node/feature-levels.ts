@@ -1,5 +1,6 @@
 /** Connects the cluster feature level to one node: which levels its peers support, and what happens when the level rises. */
 import type { NodeId } from '../../raft/index.ts';
+import { settingBlockers } from '../cluster/controller/index.ts';
 import type { MemberVersion, NodeVersions } from '../cluster/controller/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { FLOOR_LEVEL, READABLE_LEVELS, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
@@ -28,7 +29,17 @@ export class FeatureLevels implements NodeVersions {
 
   members(image: MetadataImage): readonly MemberVersion[] {
     const nodes = [...new Set([...this.#voters(), ...image.brokers.keys()])].sort((left, right) => left - right);
-    return nodes.map((node) => ({ node, software: this.#isConnected(node) ? this.softwareOf(node) : null }));
+    return nodes.map((node) => {
+      if (!this.#isConnected(node)) return { node, software: null };
+      const { config } = this.#options;
+      const missingSettings = (node === config.node ? config : this.#transport.status(node)?.identity)?.missingSettings;
+      return { node, software: this.softwareOf(node), missingSettings };
+    });
+  }
+
+  /** The missing settings for which the controller would refuse to raise the level, each with its fix. */
+  upgradeBlockers(image: MetadataImage): readonly string[] {
+    return image.featureLevel < THIS_SOFTWARE.maxLevel ? settingBlockers(image, this.members(image)) : [];
   }
 
   /** What the last handshake with `node` advertised; null if there has been none since this node started. */

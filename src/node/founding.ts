@@ -4,6 +4,7 @@ import type { Millis, Voter } from '../../raft/index.ts';
 import type { Identity } from '../../storage/index.ts';
 import { Bootstrap } from '../cluster/metadata-log/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
+import { CHOOSE_PEER_TLS, openPeerPort } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { isRegistered } from '../cluster/serving/index.ts';
 import { isLoopback } from '../config/index.ts';
@@ -43,6 +44,12 @@ export function makeBootstrap(node: FoundingNode, self: Voter): Bootstrap {
     sink: ports.log,
     image: () => node.image(),
     isRegistered: () => isRegistered(node.image(), self.node, node.options.incarnation),
+    mayFound: () => {
+      if (!config.missingSettings.includes('peer.tls')) return true;
+      const message = `cannot found a cluster, because ${openPeerPort(`node ${self.node}`)}: ${CHOOSE_PEER_TLS}`;
+      onEnd({ kind: 'insecure', message });
+      return false;
+    },
     onFound: (voters) => node.metadata?.replica.input({ kind: 'bootstrap', voters }),
     // Durable first, or an automatic restart would serve the new cluster again.
     onClaimed: (clusterId) => void store.setClaimedBy(clusterId).then(stop),

@@ -288,7 +288,8 @@ export async function runNode(hooks: NodeHooks = {}): Promise<StartPath> {
 async function runWorker(hooks: NodeHooks): Promise<StartPath> {
   const link = await (await import('./workers/worker-main.ts')).connectToSupervisor();
   const own = configure(link.start.read);
-  const configured = { ...own, config: { ...own.config, machine: nodeId(link.start.machine) } };
+  const { machine, workers } = link.start;
+  const configured = { ...own, config: { ...own.config, machine: nodeId(machine), workers } };
   const real = openPorts(configured, link);
   link.log = real.ports.log;
   return serve(configured, real, { hooks, stay: false, link });

@@ -12,7 +12,7 @@ export type NodeEnd =
   | { readonly kind: 'superseded' }
   /** It founded a cluster although it was a member of another, or it must not join the one that it has found. */
   | { readonly kind: 'claimed'; readonly message: string; readonly next: string }
-  /** It is new, and its settings would open a secured cluster. */
+  /** It is new, and its settings would open a secured cluster, or found an open one. */
   | { readonly kind: 'insecure'; readonly message: string }
   /** `isReplaceable`: its files are damaged, and the other voters have a controller without it. */
   | { readonly kind: 'damaged'; readonly reason: string; readonly isReplaceable: boolean };

@@ -5,6 +5,7 @@ import { isBelowFloor } from '../cluster/metadata/index.ts';
 import type { PeerEvents } from '../replication/peer/index.ts';
 import { linkAllowance, Rpc } from '../replication/rpc/index.ts';
 import type { Needs } from './builder-context.ts';
+import { firstPeerEvents } from './first-peer.ts';
 import { refusalBelowFloor } from './floor-raise.ts';
 import type { NodeParts } from './node-parts.ts';
 import { peerAddresses } from './peer-wiring.ts';
@@ -38,6 +39,7 @@ export function peerEvents(parts: Needs<'replicas'>): PeerEvents {
     onPart: (from, group) => parts.replicas.onPart(from.node, group),
     onQueued: (node, group, queuedAppends) => parts.replicas.onQueued(node, group, queuedAppends),
     ...directoryEvents(parts),
+    ...firstPeerEvents(parts),
     isNew: () => parts.options.store.identity.clusterId === null,
     onGreeted: (greeting) => parts.later.bootstrap.onGreeted(greeting),
     registrationOf: (node) => parts.metadata?.knownBrokers.get(node),

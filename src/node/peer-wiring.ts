@@ -28,6 +28,7 @@ export function transportOptions(
       software: THIS_SOFTWARE,
       clusterId,
       empty: store.empty,
+      missingSettings: config.missingSettings,
     },
     listen: config.peer,
     advertised: config.peer.advertised,

@@ -8,6 +8,7 @@ import type { Finding } from './finding.ts';
 
 interface Versions {
   readonly featureLevel: number;
+  readonly upgradeBlockers?: readonly string[];
   readonly brokers: readonly { readonly node: number; readonly software: Software | null }[];
 }
 
@@ -70,7 +71,7 @@ function healthFix({ controller, brokers }: HealthStatus): string {
     : `${details}, check that no node has started without its volume, and ${manual}`;
 }
 
-export function checkFeatureLevel({ featureLevel, brokers }: Versions): Finding {
+export function checkFeatureLevel({ featureLevel, brokers, upgradeBlockers = [] }: Versions): Finding {
   const newest = Math.max(featureLevel, ...brokers.map(({ software }) => software?.maxLevel ?? 0));
   if (newest === featureLevel) return finding('feature-level', 'ok', `level ${featureLevel}; no upgrade is pending`);
   const outdated = brokers.filter(({ software }) => (software?.maxLevel ?? 0) < newest).map(({ node }) => node);
@@ -81,8 +82,8 @@ export function checkFeatureLevel({ featureLevel, brokers }: Versions): Finding 
   return finding(
     'feature-level',
     'warning',
-    `the upgrade from level ${featureLevel} to ${newest} is pending`,
-    `${first} run \`flotilla cluster upgrade\``,
+    `the upgrade from level ${featureLevel} to ${newest} is ${upgradeBlockers.length > 0 ? 'blocked' : 'pending'}`,
+    [...upgradeBlockers, `${first} run \`flotilla cluster upgrade\``].join('; '),
   );
 }
 

@@ -48,7 +48,10 @@ export interface NodeServices {
   };
   readonly transport: PeerTransport;
   readonly rpc: Rpc;
-  readonly versions: { softwareOf(node: NodeId): Software | null };
+  readonly versions: {
+    softwareOf(node: NodeId): Software | null;
+    upgradeBlockers(image: MetadataImage): readonly string[];
+  };
   readonly hosting: Hosting;
   readonly failed: FailedReplicas;
   readonly losses: LossAcceptance;

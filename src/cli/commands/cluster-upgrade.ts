@@ -8,6 +8,7 @@ import { CliError, EXIT } from '../exit-code.ts';
 
 interface VersionStatus {
   readonly featureLevel: number;
+  readonly upgradeBlockers?: readonly string[];
   readonly brokers: readonly { readonly node: number; readonly software?: Software | null }[];
 }
 
@@ -25,9 +26,11 @@ export function versionText(status: VersionStatus, node: number): string | null 
   return software === null ? null : `${software.version} (${describeLevels(software)})`;
 }
 
-export function featureLevelText({ featureLevel, brokers }: VersionStatus): string {
+export function featureLevelText({ featureLevel, brokers, upgradeBlockers = [] }: VersionStatus): string {
   const common = Math.min(...brokers.map(({ software }) => software?.maxLevel ?? featureLevel));
   if (brokers.length === 0 || common <= featureLevel) return String(featureLevel);
+  if (upgradeBlockers.length > 0)
+    return `${featureLevel} (cannot be raised to ${common}, because ${upgradeBlockers.join('; and ')})`;
   return `${featureLevel} (all nodes support ${common}: run \`flotilla cluster upgrade\`)`;
 }
 

@@ -2,6 +2,7 @@
 export { Controller } from './controller.ts';
 export type { Appended, MetadataLog } from './metadata-log.ts';
 export type { ContactOf } from './membership/sessions.ts';
+export { settingBlockers } from './membership/decide-feature-level.ts';
 export type { Decision, DecisionContext, MemberVersion, NodeVersions } from './commands/decision.ts';
 export type { WaitingMove } from './reassignment/move-verifications.ts';
 export { decide } from './commands/decide.ts';

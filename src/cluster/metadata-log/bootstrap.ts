@@ -38,6 +38,8 @@ export interface BootstrapOptions {
   readonly image: () => MetadataImage;
   /** The image has this run's registration, so it is not that of a log that is still being replayed. */
   readonly isRegistered: () => boolean;
+  /** Asked when several voters are all empty. False: this node takes no part in the founding. */
+  readonly mayFound?: () => boolean;
   readonly onFound: (voters: readonly Voter[]) => void;
   /** This node has founded a cluster, but it is a member of `clusterId`. */
   readonly onClaimed: (clusterId: string) => void;
@@ -116,6 +118,7 @@ export class Bootstrap {
       voters.push({ node, directory: identity.directory });
     }
     this.#open = false;
+    if (this.#options.mayFound?.() === false) return;
     // Durable first, or a crash before the first log entry would leave nobody who may vote.
     void this.#options.store.setBootstrapVoters(voters).then(() => this.#found(voters));
   }

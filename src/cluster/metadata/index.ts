@@ -51,6 +51,8 @@ export {
 export type { ReportingNode } from './node-settings.ts';
 export { ACCESS_LEVELS } from './node-settings-types.ts';
 export type { AccessLevel, Guard, NodeSettings, PortAccess, ReportedSettings } from './node-settings-types.ts';
+export { CHOOSE_PEER_TLS, missingJoin, openPeerPort } from './required-settings.ts';
+export type { RequiredSetting } from './required-settings.ts';
 export { findOpening, openingFix, sharedGuards, whyInsecure } from './insecure-nodes.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';

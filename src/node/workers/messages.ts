@@ -10,6 +10,8 @@ export interface WorkerStart {
   readonly kind: 'start';
   readonly worker: number;
   readonly machine: number;
+  /** See `NodeConfig.workers`. */
+  readonly workers: { readonly nodes: readonly number[]; readonly key: string };
   readonly read: ReadSettings;
   /** The supervisor listens on these. */
   readonly sharedPorts: readonly number[];

@@ -1,6 +1,7 @@
 /** The supervisor's process: settles the worker count, listens on the shared ports, and spawns the workers. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -135,7 +136,9 @@ export async function superviseWorkers(
   hooks?: WorkerHooks,
 ): Promise<void> {
   const shared = config.protocols.filter(({ name }) => !isHttpProtocol(name));
-  const common = { kind: 'start', machine: config.node, sharedPorts: shared.map(({ port }) => port) } as const;
+  const nodes = Array.from({ length: plan.count }, (_, worker) => workerNodeId(config.node, worker));
+  const workers = { nodes, key: randomUUID() };
+  const common = { kind: 'start', machine: config.node, workers, sharedPorts: shared.map(({ port }) => port) } as const;
   const supervisor = new Supervisor<Socket>({
     ...plan,
     connectionsMax: config.limits.connectionsMax,

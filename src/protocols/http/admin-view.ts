@@ -100,6 +100,8 @@ export interface ClusterStatusView {
   /** Null before the cluster has one. */
   readonly clusterId: string | null;
   readonly featureLevel: number;
+  /** The missing settings that keep the feature level from being raised, each with its fix. An older node omits it. */
+  readonly upgradeBlockers?: readonly string[];
   readonly controller: number | null;
   /** Term of the metadata group, as the answering node knows it. */
   readonly metadataTerm: number;

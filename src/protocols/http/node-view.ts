@@ -204,6 +204,7 @@ export class NodeView implements AdminView {
       node: this.#node.options.config.node,
       clusterId: image.clusterId,
       featureLevel: image.featureLevel,
+      upgradeBlockers: this.#node.versions.upgradeBlockers(image),
       controller,
       metadataTerm: metadata?.term ?? 0,
       metadataEnd: image.end,

@@ -11,14 +11,13 @@
 import { directoryId, groupId, incarnation, nodeId, offset, term } from '../../../raft/index.ts';
 import type { GroupId, Message, NodeId } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/peer.js';
-import type { Endpoint } from '../../platform/ports/index.ts';
 import { readLevelRange } from '../../platform/feature-level/index.ts';
 import type { FlowId } from './flow-queue.ts';
 import { FrameError, given, named, whole } from './frame-error.ts';
 import { decodeMessage } from './message-decoder.ts';
 import { encodeMessage } from './message-encoder.ts';
 import type { WireItem } from './message-encoder.ts';
-import type { CallItem, Greeting, PeerIdentity } from './peer-transport.ts';
+import type { Caller, CallItem, PeerIdentity } from './peer-transport.ts';
 
 /** Stays 1, or a rolling upgrade would be impossible. New items are gated on the cluster feature level. */
 export const PROTOCOL_VERSION = 1;
@@ -38,14 +37,13 @@ const REFUSALS = [
   'unknown-caller',
   'node-in-use',
   'replaced',
+  'no-peers',
 ] as const;
 
-export interface Hello extends Greeting {
+export interface Hello extends Caller {
   readonly version: number;
   readonly addressed: NodeId;
   readonly lane: Lane;
-  /** Where the sender listens, so that a node that was never told of it can answer. */
-  readonly endpoint: Endpoint;
 }
 
 export interface HelloReply {
@@ -97,7 +95,7 @@ export function encodeItem(item: FrameItem): WireItem {
     case 'identity':
       return { identity: { clusterId: item.clusterId ?? '', empty: item.empty, deaf: item.deaf } };
     case 'hello': {
-      const { version, sender, addressed, lane, endpoint } = item.hello;
+      const { version, sender, addressed, lane, endpoint, machineKey } = item.hello;
       const laneNumber = LANES.indexOf(lane) + 1;
       return {
         hello: {
@@ -106,6 +104,7 @@ export function encodeItem(item: FrameItem): WireItem {
           addressed,
           lane: laneNumber,
           ...endpoint,
+          ...(machineKey !== undefined && { machineKey }),
           ...encodeRegistration(item.hello),
         },
       };
@@ -159,6 +158,7 @@ function decodeHello(wire: flotilla.peer.Hello.$Properties): Hello {
     addressed: nodeId(whole(wire.addressed, 'addressed')),
     lane,
     endpoint: { host: named(wire.host, 'host'), port: whole(wire.port, 'port') },
+    ...(wire.machineKey && { machineKey: wire.machineKey }),
     ...(wire.registeredDirectory && {
       registered: {
         directory: directoryId(wire.registeredDirectory),
@@ -188,7 +188,8 @@ function decodeHelloReply(wire: flotilla.peer.HelloReply.$Properties): HelloRepl
 function encodeIdentity(identity: PeerIdentity): flotilla.peer.Identity.$Properties {
   const { node, incarnation: life, directory, clusterId, empty, registeredIn } = identity;
   const position = registeredIn && { registeredTerm: registeredIn.term, registeredEnd: registeredIn.end };
-  return { node, incarnation: life, directory, clusterId: clusterId ?? '', empty, ...identity.software, ...position };
+  const own = { node, incarnation: life, directory, clusterId: clusterId ?? '', empty };
+  return { ...own, ...identity.software, ...position, missingSettings: [...(identity.missingSettings ?? [])] };
 }
 
 function decodeIdentity(wire: flotilla.peer.Identity.$Properties | null | undefined): PeerIdentity {
@@ -201,6 +202,7 @@ function decodeIdentity(wire: flotilla.peer.Identity.$Properties | null | undefi
     software: { version: sender.version || '0.1.0', ...readLevelRange(sender) },
     clusterId: sender.clusterId || null,
     empty: sender.empty === true,
+    ...(sender.missingSettings?.length && { missingSettings: sender.missingSettings }),
     ...(end > 0 && { registeredIn: { term: term(whole(sender.registeredTerm, 'registered term')), end } }),
   };
 }

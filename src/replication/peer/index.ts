@@ -1,6 +1,7 @@
 /** The peer transport's face. Outsiders import this file only. */
 export { DEFAULT_PEER_LIMITS, DEFAULT_PEER_TIMINGS } from './peer-settings.ts';
 export type {
+  Caller,
   CallItem,
   Greeting,
   LinkUse,

@@ -182,6 +182,7 @@ export class OutgoingLink {
         lane,
         endpoint: this.#context.advertised(),
         registered: this.#context.registrationOf(this.node),
+        machineKey: this.node === this.#greeting.node ? undefined : this.#context.machineKeyFor?.(this.node),
       };
       connection.write(frameOf({ kind: 'hello', hello }));
     }

@@ -24,6 +24,7 @@ export interface PeerContext {
   /** Where others reach this node's listener. */
   advertised(): Endpoint;
   registrationOf(node: NodeId): Registration | undefined;
+  machineKeyFor?(node: NodeId): string | undefined;
   /** See `PeerEvents.isNew`. */
   isNew(): boolean;
   /** The node that was dialled has responded, whether or not it accepts this one. */

@@ -34,6 +34,8 @@ export interface PeerIdentity {
   readonly empty: boolean;
   /** How far it had applied the metadata at the handshake, if that registers its directory. */
   readonly registeredIn?: LogPosition | undefined;
+  /** The settings that it lacks, although a cluster needs them. */
+  readonly missingSettings?: readonly string[];
 }
 
 /** The directory that holds a node id in place of a peer's. */
@@ -55,6 +57,8 @@ export interface RefusedPeer {
 export interface Registration {
   readonly directory: DirectoryId;
   readonly peer: Endpoint;
+  /** Absent: the node itself. */
+  readonly machine?: NodeId;
 }
 
 /** A peer has dialled this node. */
@@ -62,6 +66,13 @@ export interface Greeting {
   readonly sender: PeerIdentity;
   /** This node, according to the sender's metadata. */
   readonly registered?: Registration | undefined;
+}
+
+export interface Caller extends Greeting {
+  /** Where the sender listens, so that a node that was never told of it can answer. */
+  readonly endpoint: Endpoint;
+  /** See `PeerEvents.machineKeyFor`. */
+  readonly machineKey?: string | undefined;
 }
 
 export type CallItem =
@@ -81,6 +92,10 @@ export interface PeerEvents {
   onQueued?(node: NodeId, group: GroupId, queuedAppends: number): void;
   /** A hello for this node is about to be accepted, or refused because it is from another cluster. */
   onGreeted?(greeting: Greeting): void;
+  /** Why this node takes no such peer now; null if it does. The caller logs the reason, and dials again. */
+  refusalOfCaller?(caller: Caller): string | null;
+  /** The secret that hellos to `node` carry, if it is a worker of this machine. */
+  machineKeyFor?(node: NodeId): string | undefined;
   /** What hellos to `node` say about it. */
   registrationOf?(node: NodeId): Registration | undefined;
   /** True until this node has joined a cluster. Meanwhile it accepts only the callers that `introductions.ts` names. */

@@ -105,6 +105,7 @@ class Transport implements PeerTransport {
       featureLevel: () => this.#featureLevel,
       advertised: () => this.#advertised(),
       registrationOf: (node) => events.registrationOf?.(node),
+      machineKeyFor: (node) => events.machineKeyFor?.(node),
       isNew: () => events.isNew?.() === true,
       onReply: (reply) => this.#onReply(reply),
       refusalOfDirectory: (peer, address) => this.#directories.refusalOf(peer, address),
@@ -367,8 +368,9 @@ class Transport implements PeerTransport {
       refusalOfLevel(hello.sender, this.#featureLevel) ??
       this.#refusalOfStranger(hello) ??
       this.#directories.refusalOf(hello.sender, hello.endpoint) ??
-      (full ? { refusal: 'too-many', detail: 'too many peers' } : null);
-    if (refused === null || refused.refusal === 'other-cluster') this.#events.onGreeted?.(hello);
+      (full ? { refusal: 'too-many', detail: 'too many peers' } : this.#refusalOfOwner(hello));
+    if (refused === null || refused.refusal === 'other-cluster' || refused.refusal === 'no-peers')
+      this.#events.onGreeted?.(hello);
     // A joining node addresses itself to learn the id of its seed from the refusal.
     const isProbe = hello.addressed === node && node !== this.#self.node;
     const isEarlyJoiner = refused?.refusal === 'unknown-caller' && hello.sender.clusterId === this.#self.clusterId;
@@ -385,6 +387,11 @@ class Transport implements PeerTransport {
       });
     }
     return refused;
+  }
+
+  #refusalOfOwner(hello: Hello): Refused | null {
+    const detail = this.#events.refusalOfCaller?.(hello) ?? null;
+    return detail === null ? null : { refusal: 'no-peers', detail };
   }
 
   #refusalOfStranger(hello: Hello): Refused | null {

@@ -68,7 +68,8 @@ export class Site {
         const read = product.readSettings({ file: null, environment: {}, flags: [...own, ...settings] });
         const result = read.kind === 'invalid' ? read : product.nodeConfig(read);
         if (result.kind === 'invalid') throw new Error(result.problems.join('; '));
-        return result.config;
+        // A founder would need a restart with `join`, which the comparison is not about.
+        return { ...result.config, missingSettings: [] };
       }
 
       override startDead(): void {

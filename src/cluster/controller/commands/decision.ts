@@ -38,6 +38,8 @@ export interface MemberVersion {
   readonly node: NodeId;
   /** Null while the node is not connected. */
   readonly software: Software | null;
+  /** What its handshake names as unset, although a cluster needs it. */
+  readonly missingSettings?: readonly string[] | undefined;
 }
 
 /** The feature levels that nodes advertise in their handshakes. */

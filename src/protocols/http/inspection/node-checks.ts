@@ -9,7 +9,7 @@ import {
   IF_MAJORITY_IS_LOST,
   ifGoneForGood,
 } from '../../../cluster/metadata/index.ts';
-import { isLoopback, openListeners, plaintextLogins, settingWarnings } from '../../../config/index.ts';
+import { isLoopback, isSoleFounder, openListeners, plaintextLogins, settingWarnings } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import { shortfallsOf } from '../autopilot-view.ts';
@@ -231,14 +231,12 @@ function voterCount(node: ObservedNode): readonly Result[] {
   ];
 }
 
-/** With an empty disk, such a node cannot tell that it is not new. Only its peers' calls would stop it. */
 function soleFounder(node: ObservedNode): readonly Result[] {
-  const { join, voters, node: self } = node.options.config;
-  const isFounder = join.length === 0 && voters.length === 1 && voters[0]?.node === self;
-  if (!isFounder || countMachines(node.image()) < 2) return [];
+  const { config } = node.options;
+  if (!isSoleFounder(config) || countMachines(node.image()) < 2) return [];
   return [
     warning(
-      `node ${self} would found a new cluster if it lost its disk while the other nodes are down`,
+      `node ${config.node} would found a new cluster if it lost its disk while the other nodes are down`,
       'set join to the peer addresses of other nodes; it need not be restarted now',
     ),
   ];
