@@ -41,6 +41,7 @@ export function makeQueues(
     commands: parts.commands(),
     batchBytesDefault: config.topics.batchBytesMax,
     bufferBytes: memoryBudget(config, ports.host).publishes,
+    lowOnSpace: () => parts.later.lowOnSpace,
     isOverrun: () => parts.later.clients.responses.isOverrun,
     engine: () => parts.queueEngine,
     image: () => parts.image(),

@@ -11,6 +11,7 @@ import { LOGIN_BYTES_MAX } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { Owner } from '../../queue/routing/index.ts';
 import { CLOSED_BY_BROKER, CLOSED_BY_CLIENT } from '../../queue/service/index.ts';
+import type { UnconfirmedSender } from '../../queue/service/index.ts';
 import { userName } from '../../security/index.ts';
 import { Admission, isForced, noSessionMemory, shownFields, startHeartbeat } from '../../server/index.ts';
 import type {
@@ -83,6 +84,14 @@ export class AmqpConnection implements Session<Command> {
   #hasPublished = false;
   #waitsForMemory = false;
   #waitsForQueues = false;
+  readonly #unconfirmed: UnconfirmedSender = {
+    heldBytes: 0,
+    onHolding: () => this.#updateNotices(),
+    onDropped: ({ message: reason }) => {
+      this.#connection.countDropped();
+      this.#server.log.log('warn', 'AMQP message dropped: the publisher does not use confirms', { reason });
+    },
+  };
 
   constructor(server: Server, connection: ClientConnection) {
     this.#server = server;
@@ -195,7 +204,7 @@ export class AmqpConnection implements Session<Command> {
       frameBytesMax,
       channelMax,
       clientProperties: client.properties,
-      isBlocked: this.#waitsForMemory || this.#waitsForQueues,
+      isBlocked: this.#waitsForMemory || this.#waitsForQueues || this.#unconfirmed.heldBytes > 0,
       channels: [...this.#channels.values()].map((channel) => channel.details()),
     };
   }
@@ -263,7 +272,7 @@ export class AmqpConnection implements Session<Command> {
 
   /** Null while the node takes publishes. */
   #backpressure(): Promise<void> | null {
-    const room = this.#channels.get(this.#reader.channel)?.session.backpressure() ?? null;
+    const room = this.#channels.get(this.#reader.channel)?.backpressure() ?? null;
     if (this.#waitsForQueues === (room !== null)) return room;
     this.#waitsForQueues = room !== null;
     this.#updateNotices();
@@ -275,6 +284,7 @@ export class AmqpConnection implements Session<Command> {
     if (this.#state.name !== 'open' || !this.#state.client.traits.acceptsBlocked) return;
     const isPublisher = this.#hasPublished || this.#reader.heldBytes > 0;
     if (this.#waitsForMemory && isPublisher) this.#notices.update('low on memory');
+    else if (this.#unconfirmed.heldBytes > 0) this.#notices.update('low on disk');
     else this.#notices.update(this.#waitsForQueues ? 'the publish buffer is full' : null);
   }
 
@@ -426,6 +436,7 @@ export class AmqpConnection implements Session<Command> {
       vhost,
       user: client.loginName || userName(login.caller.principal),
       traits: client.traits,
+      unconfirmed: this.#unconfirmed,
       lastProperties: { encoded: Buffer.alloc(0), mapped: null },
       failConnection: (error, cause) => this.#fail(error, cause),
       onClosed: (id) => {

@@ -48,7 +48,7 @@ export class Publishing {
   }
 
   publish(publish: Publish): Outcome {
-    const message = this.#prepare(publish);
+    const message = this.#prepare(publish, this.#confirms === null ? this.#channel.unconfirmed : undefined);
     if (message instanceof AmqpError) return message;
     const tag = this.#confirms?.nextTag() ?? 0;
     const returnable = publish.method.mandatory ? publish : null;
@@ -107,7 +107,10 @@ export class Publishing {
     else output.method(id, 'basic.nack', { deliveryTag, multiple, requeue: false });
   };
 
-  #prepare({ method: { exchange, routingKey, immediate }, properties, body }: Publish): RoutedMessage | AmqpError {
+  #prepare(
+    { method: { exchange, routingKey, immediate }, properties, body }: Publish,
+    unconfirmed?: RoutedMessage['unconfirmed'],
+  ): RoutedMessage | AmqpError {
     if (immediate) return new AmqpError('NOT_IMPLEMENTED', 'immediate=true');
     const refusal = this.#channel.session.checkPublish(exchange, routingKey);
     if (refusal !== null) return amqpErrorOf(refusal);
@@ -116,7 +119,7 @@ export class Publishing {
     if (mapped instanceof AmqpError) return mapped;
     this.#channel.connection.countPublished();
     const { key, headers, cc, bcc, userId, priority, ttlMs, delayMs } = mapped;
-    return { exchange, routingKey, value: body, key, headers, cc, bcc, userId, priority, ttlMs, delayMs };
+    return { exchange, routingKey, value: body, key, headers, cc, bcc, userId, priority, ttlMs, delayMs, unconfirmed };
   }
 
   #map(encoded: Buffer): MappedProperties | AmqpError {
@@ -141,17 +144,14 @@ export class Publishing {
 
   /** A queue that is full or unreachable gives a nack. The sender's own mistakes close the channel. */
   #onResult(result: PublishResult, tag: number, returnable: Publish | null): void {
-    const { output, connection, log, fail } = this.#channel;
+    const { output, unconfirmed, fail } = this.#channel;
     if (result.kind === 'error' && result.code !== 'full' && result.code !== 'unavailable')
       return fail(amqpErrorOf(result), 'basic.publish');
     if (result.kind === 'ok' && result.value === 'unroutable' && returnable !== null) this.#return(returnable);
     if (tag > 0 && this.#confirms !== null) {
       if (!this.#confirms.hasUnsent) output.beforeFlush(this.flushConfirms);
       this.#confirms.resolve(tag, result.kind === 'ok');
-    } else if (result.kind === 'error') {
-      connection.countDropped();
-      log.log('warn', 'AMQP message dropped: the publisher does not use confirms', { reason: result.message });
-    }
+    } else if (result.kind === 'error') unconfirmed.onDropped(result);
   }
 
   #return({ method: { exchange, routingKey }, properties: encoded, body }: Publish): void {

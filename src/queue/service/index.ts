@@ -30,6 +30,7 @@ export { PageRemainders, readPage, readPageInTurn, readStoredPage, VIEW } from '
 export type { Page, StoredPage } from './pages.ts';
 export type { LeaderMethod, Router } from './relay/router.ts';
 export { UserBytes, WITH_RESERVE } from './user-bytes.ts';
+export type { UnconfirmedSender } from './held-publishes.ts';
 export { PublishBuffer } from './publish-buffer.ts';
 export type { BufferShare } from './publish-buffer.ts';
 export type { CommitPlan, PlannedRecord } from './commit/commit-plan.ts';

@@ -3,6 +3,7 @@
  * batch, because a partition accepts any sequence number from a producer that it does not know.
  */
 import type { BatchFit } from '../../message/index.ts';
+import { refusesSends } from '../../partition/index.ts';
 import type { Partition, PartitionRefusal, ProduceOutcome } from '../../partition/index.ts';
 import type { ServerStream } from '../../replication/rpc/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
@@ -50,10 +51,11 @@ async function isLogFinal(partition: Partition, queues: QueueEngine): Promise<bo
 
 type Outcome = ProduceOutcome & { readonly isFinal?: boolean };
 
-function report(stream: ServerStream<BatchOutcome>, outcome: Outcome): void {
+function report(stream: ServerStream<BatchOutcome>, partition: Partition, outcome: Outcome): void {
   if (outcome.kind === 'acknowledged') return stream.send({ kind: 'committed', base: outcome.base });
   const error = errorOfRefusal(outcome);
-  if (error.code === 'unavailable') return stream.end(error);
+  if (error.code === 'unavailable')
+    return stream.end(partition.leading !== null && refusesSends(partition) ? { ...error, isDiskFull: true } : error);
   const records = 'records' in outcome ? outcome.records : [];
   const fit = outcome.kind === 'queue-full' ? outcome.fit : null;
   const isOutOfOrder = outcome.kind === 'out-of-order-sequence';
@@ -74,7 +76,7 @@ export function servePublish(queues: () => QueueEngine): StreamHandler<null, Uin
       slot.outcome = result;
       for (let outcome = waiting[0]?.outcome; outcome; outcome = waiting[0]?.outcome) {
         waiting.shift();
-        report(stream, outcome);
+        report(stream, partition, outcome);
       }
     };
     return {

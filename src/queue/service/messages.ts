@@ -5,7 +5,8 @@ import type { MessageInfo, MessageState, Progress, SubscriptionStats } from '../
 
 export type { MessageState };
 
-/** Delay, priority, TTL, lock duration and tag are headers: see `src/message`. */
+/** Delay, priority, TTL, lock duration and tag are headers: see `src/message`. */ import type { UnconfirmedSender } from './held-publishes.ts';
+
 export interface NewMessage {
   readonly value: Uint8Array | null;
   readonly key?: Uint8Array | null;
@@ -14,6 +15,8 @@ export interface NewMessage {
   readonly partition?: number;
   /** It leaves `queue.transient` set. */
   readonly transient?: boolean;
+  /** Set if nobody would learn of a refusal. While a disk is full, the publish then succeeds early, and the node keeps trying. */
+  readonly unconfirmed?: UnconfirmedSender | undefined;
 }
 
 /** A queue, or with `group` a subscription to a topic. Always a topic name: see `topicOfQueueName`. */

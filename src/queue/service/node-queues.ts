@@ -19,6 +19,7 @@ import type { SubscriptionCalls } from './leader-calls.ts';
 import { CONSUME, serveConsume } from './leader-consume.ts';
 import { relayPermits } from './leader-permits.ts';
 import { PUBLISH, servePublish } from './leader-publish.ts';
+import type { UnconfirmedSender } from './held-publishes.ts';
 import { Publisher } from './publisher.ts';
 import type { PublisherOptions } from './publisher.ts';
 import type { AdminContext } from './idempotent-command.ts';
@@ -30,7 +31,9 @@ import { Settler } from './settler.ts';
 export const ROUTED_HOLDER = 'routed.';
 
 export interface NodeQueuesOptions
-  extends Omit<AdminContext, 'clock'>, Pick<PublisherOptions, 'producerId' | 'batchBytesDefault' | 'bufferBytes'> {
+  extends
+    Omit<AdminContext, 'clock'>,
+    Pick<PublisherOptions, 'producerId' | 'batchBytesDefault' | 'bufferBytes' | 'lowOnSpace'> {
   readonly self: NodeId;
   readonly incarnation: string;
   readonly ports: Pick<Ports, 'clock' | 'log' | 'random'>;
@@ -100,6 +103,10 @@ export class NodeQueues implements QueueService {
       newHolder: () => holderPrefix + this.#parts.newHolder(),
     };
     return new CallerQueues(parts, new RequestAccess(authorizer, caller, request));
+  }
+
+  heldBackpressure(sender: UnconfirmedSender): Promise<void> | null {
+    return this.publisher.held.backpressure(sender);
   }
 
   onImage(image: MetadataImage): void {

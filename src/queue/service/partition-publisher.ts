@@ -1,6 +1,7 @@
 /**
  * Publishes to one partition as an idempotent producer: batches are resent unchanged after a leader change, and the partition drops
  * the duplicates. A refusal or a timeout leaves a gap in the sequence, so the publisher continues with its next producer epoch.
+ * While the partition waits for disk space, the messages of unconfirmed senders outlast the timeout.
  */
 import { millis } from '../../../raft/index.ts';
 import { buildBatch } from '../../../storage/batch/index.ts';
@@ -12,6 +13,7 @@ import type { EndOfTurn } from '../../replication/rpc/index.ts';
 import { BatchLimit } from './batch-limit.ts';
 import type { CopyBudget, Lease } from './copy-budget.ts';
 import type { FanOut } from './fan-out.ts';
+import type { HeldPublishes, UnconfirmedSender } from './held-publishes.ts';
 import { PUBLISH } from './leader-publish.ts';
 import type { BatchOutcome } from './leader-publish.ts';
 import type { MessageId } from './messages.ts';
@@ -51,11 +53,14 @@ export interface PendingRecord extends NewRecord {
   readonly bytes: number;
   readonly user: string | null;
   readonly fanOut: FanOut | null;
+  readonly unconfirmed?: UnconfirmedSender | undefined;
   readonly resolve: (result: Result<MessageId>) => void;
 }
 
 const memoryOf = ({ bytes, headers, fanOut }: PendingRecord): number =>
   bytes - (fanOut?.bodyBytes ?? 0) + PENDING_OVERHEAD + HEADER_OVERHEAD * (headers?.length ?? 0);
+
+const isUnconfirmed = ({ unconfirmed }: PendingRecord): boolean => unconfirmed !== undefined;
 
 interface Batch {
   readonly records: readonly PendingRecord[];
@@ -77,6 +82,9 @@ export interface PublisherContext {
   readonly batchBytes: (target: PartitionRef) => number;
   readonly buffer: PublishBuffer;
   readonly copies: CopyBudget;
+  readonly held: HeldPublishes;
+  /** For a partition that has no leader to say so. */
+  readonly hasFullReplica: (target: PartitionRef) => boolean;
   readonly scheduler: Scheduler;
 }
 
@@ -100,6 +108,8 @@ export class PartitionPublisher {
   /** Set while the newest message is a copy. One message may start thousands of batches, so they wait for its sender's turn. */
   #payer: WorkBudget | null = null;
   #isYielding = false;
+  /** From a failure for lack of disk space until the next outcome. */
+  #isHolding = false;
   #progressAt = 0;
   #reason = '';
 
@@ -111,6 +121,7 @@ export class PartitionPublisher {
   add(record: PendingRecord): void {
     const refusal = this.#admit(record);
     if (refusal !== null) return record.resolve(refusal);
+    if (this.#isHolding && this.#share.isStalled) this.#returnEarly(record);
     if (this.#isIdle()) {
       this.#noteProgress();
       this.#limit.reset();
@@ -130,7 +141,10 @@ export class PartitionPublisher {
   #admit(record: PendingRecord): QueueError | null {
     const { buffer } = this.#context;
     const { user, fanOut } = record;
-    if (fanOut === null || this.#share.isStalled) {
+    // Its sender is paused instead of refused.
+    const isHeld = this.#isHolding && isUnconfirmed(record);
+    if (isHeld) this.#countHeld(record, 1);
+    if (!isHeld && (fanOut === null || this.#share.isStalled)) {
       const refusal = buffer.take(this.#share, user, memoryOf(record), this.#reason, fanOut?.bodyBytes);
       if (refusal !== null) return refusal;
     } else buffer.charge(this.#share, user, memoryOf(record));
@@ -141,10 +155,31 @@ export class PartitionPublisher {
   #setStalled(isStalled: boolean): void {
     if (this.#share.isStalled === isStalled) return;
     this.#context.buffer.setStalled(this.#share, isStalled);
-    for (const { fanOut } of [...this.#inFlight.flatMap((batch) => batch.records), ...this.#queued]) {
+    for (const { fanOut } of this.#waiting()) {
       fanOut?.count(1, isStalled);
       fanOut?.count(-1, !isStalled);
     }
+  }
+
+  #setHolding(isHolding: boolean): void {
+    if (this.#isHolding === isHolding) return;
+    this.#isHolding = isHolding;
+    for (const record of this.#waiting()) this.#countHeld(record, isHolding ? 1 : -1);
+  }
+
+  #countHeld(record: PendingRecord, change: 1 | -1): void {
+    const { unconfirmed, fanOut } = record;
+    if (unconfirmed !== undefined)
+      this.#context.held.add(unconfirmed, change * (memoryOf(record) + (fanOut?.bodyBytes ?? 0)));
+  }
+
+  /** Its sender's close, and the commands behind it, must not wait for the disk: they may be what frees it. */
+  #returnEarly(record: PendingRecord): void {
+    if (isUnconfirmed(record)) record.resolve(ok({ partition: this.#target.partition, offset: -1 }));
+  }
+
+  #waiting(): readonly PendingRecord[] {
+    return [...this.#inFlight.flatMap((batch) => batch.records), ...this.#queued];
   }
 
   #isIdle(): boolean {
@@ -243,6 +278,7 @@ export class PartitionPublisher {
       onInterrupted: (error) => {
         if (this.#isIdle()) return this.#detach();
         this.#reason = error.message;
+        if (error.isDiskFull === true || this.#context.hasFullReplica(this.#target)) this.#setHolding(true);
         for (const batch of this.#inFlight.slice(0, this.#sent)) batch.inDoubt = true;
         this.#rewind();
       },
@@ -272,6 +308,7 @@ export class PartitionPublisher {
 
   #onOutcome(outcome: BatchOutcome): void {
     this.#setStalled(false);
+    this.#setHolding(false);
     const batch = this.#inFlight.shift();
     if (batch === undefined) return;
     this.#sent -= 1;
@@ -321,7 +358,30 @@ export class PartitionPublisher {
     return (index) => (listed.size > 0 ? listed.has(index) : index < (fit?.count ?? Infinity));
   }
 
+  /**
+   * Only the unconfirmed messages stay. A batch that has one may be in the log, so the batches in flight then stay unchanged. Their
+   * other messages may still be stored, as after any timeout.
+   */
+  #timeOutHeld(error: QueueError): void {
+    const failed = this.#queued.filter((record) => !isUnconfirmed(record));
+    this.#queued = this.#queued.filter(isUnconfirmed);
+    if (!this.#inFlight.some(({ records }) => records.some(isUnconfirmed))) {
+      this.#rewind();
+      this.#finish(
+        this.#inFlight.splice(0).flatMap((batch) => batch.records),
+        () => error,
+      );
+      this.#restart();
+      this.#context.turn.add(Phase.Requests, this.#flush);
+    }
+    for (const record of this.#waiting()) if (!isUnconfirmed(record)) record.resolve(error);
+    this.#finish(failed, () => error);
+    this.#progressAt = this.#context.router.context.clock.now();
+    this.#watchDeadline();
+  }
+
   #failAll(error: QueueError): void {
+    this.#setHolding(false);
     this.#rewind();
     const records = [...this.#inFlight.splice(0).flatMap((batch) => batch.records), ...this.#queued.splice(0)];
     this.#restart();
@@ -363,7 +423,12 @@ export class PartitionPublisher {
     if (waited >= STALL_MS) this.#setStalled(true);
     const storedAt = this.#inFlight[0]?.records[0]?.fanOut?.storedAt ?? -Infinity;
     const silentMs = Math.min(waited, clock.now() - storedAt);
-    if (silentMs >= REQUEST_TIMEOUT_MS) return this.#failAll(timedOut(REQUEST_TIMEOUT_MS, this.#reason));
+    if (waited >= STALL_MS && this.#context.hasFullReplica(this.#target)) this.#setHolding(true);
+    if (waited >= STALL_MS && this.#isHolding) for (const record of this.#waiting()) this.#returnEarly(record);
+    if (silentMs >= REQUEST_TIMEOUT_MS) {
+      const error = timedOut(REQUEST_TIMEOUT_MS, this.#reason);
+      return this.#isHolding && this.#waiting().some(isUnconfirmed) ? this.#timeOutHeld(error) : this.#failAll(error);
+    }
     const left = Math.min(STALL_MS - (waited % STALL_MS), REQUEST_TIMEOUT_MS - silentMs);
     this.#deadline = clock.setTimer(millis(Math.ceil(left)), () => this.#watchDeadline());
   }

@@ -1,4 +1,5 @@
 /** Publishing for all connections of a node: chooses the partition and checks the size. */
+import type { NodeId } from '../../../raft/index.ts';
 import { buildBatch } from '../../../storage/batch/index.ts';
 import { Scheduler } from '../../../storage/index.ts';
 import { integerOf, isTransient, setTopicConfig } from '../../cluster/metadata/index.ts';
@@ -8,9 +9,11 @@ import { partitionKey } from '../../message/index.ts';
 import { MESSAGE_BYTES_MAX } from '../engine/index.ts';
 import { CopyBudget } from './copy-budget.ts';
 import { FanOut } from './fan-out.ts';
+import { HeldPublishes } from './held-publishes.ts';
+import type { UnconfirmedSender } from './held-publishes.ts';
 import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
-import type { PublisherContext } from './partition-publisher.ts';
+import type { PendingRecord, PublisherContext } from './partition-publisher.ts';
 import { PublishBuffer } from './publish-buffer.ts';
 import type { PartitionRef } from './queue-service.ts';
 import { queueError } from './result.ts';
@@ -30,6 +33,8 @@ export interface PublisherOptions extends Pick<PublisherContext, 'router' | 'tur
   readonly batchBytesDefault: number;
   /** Unconfirmed bytes at which listeners stop reading. */
   readonly bufferBytes: number;
+  /** The nodes that have reported a lack of disk space. */
+  readonly lowOnSpace: () => readonly NodeId[];
 }
 
 interface TopicPublishers {
@@ -52,7 +57,18 @@ function exactSizeOf({ key = null, value, headers = [] }: NewMessage): number {
   return buildBatch({ records: [{ key, value, headers, timestamp: 0 }] }).length - BATCH_OVERHEAD;
 }
 
+/** A held message gets a first result once its partition has stalled, and a second when it is stored or fails. */
+function reportingDrops(sender: UnconfirmedSender, resolve: PendingRecord['resolve']): PendingRecord['resolve'] {
+  let hasReturned = false;
+  return (result) => {
+    if (!hasReturned) resolve(result);
+    else if (result.kind === 'error' && result.code !== 'not-found') sender.onDropped(result);
+    hasReturned = true;
+  };
+}
+
 export class Publisher {
+  readonly held: HeldPublishes;
   readonly buffer: PublishBuffer;
   readonly copies: CopyBudget;
   readonly #options: PublisherOptions;
@@ -63,11 +79,17 @@ export class Publisher {
     this.#options = options;
     this.buffer = new PublishBuffer(4 * options.bufferBytes);
     this.copies = new CopyBudget(options.router.context.clock, options.bufferBytes);
+    this.held = new HeldPublishes(options.bufferBytes);
     this.#context = {
       ...options,
       batchBytes: ({ topicId }) => Math.min(BATCH_BYTES_TARGET, this.#batchBytesMax(topicId) - BATCH_OVERHEAD),
       buffer: this.buffer,
       copies: this.copies,
+      held: this.held,
+      hasFullReplica: ({ topicId, partition }) => {
+        const replicas = options.router.context.image().topicsById.get(topicId)?.partitions[partition]?.replicas;
+        return options.lowOnSpace().some((node) => replicas?.includes(node));
+      },
       scheduler: Scheduler.of(options.router.context.clock),
     };
   }
@@ -93,9 +115,12 @@ export class Publisher {
     const refusal = this.#refuse(topic, partition, bytes);
     if (refusal !== null) return Promise.resolve(refusal);
     const publisher = this.of({ topicId: topic.id, partition });
-    const { key = null, value, headers = [] } = message;
+    const { key = null, value, headers = [], unconfirmed } = message;
     const timestamp = Math.floor(this.#options.router.context.clock.wallNow());
-    return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, user, fanOut, resolve }));
+    return new Promise((done) => {
+      const resolve = unconfirmed === undefined ? done : reportingDrops(unconfirmed, done);
+      publisher.add({ key, value, headers, timestamp, bytes, user, fanOut, unconfirmed, resolve });
+    });
   }
 
   of(target: PartitionRef): PartitionPublisher {

@@ -23,7 +23,7 @@ export interface QueueError {
   readonly message: string;
   /** With `full`: the queue's length limit refused the message, and no buffer. */
   readonly isLengthLimit?: true;
-  /** With `full`: the target of a forwarded batch has no disk space for it. */
+  /** The target has no disk space: with `full` for a forwarded batch, with `unavailable` for a publish. */
   readonly isDiskFull?: true;
   /** With `denied`: the permission of the operation that the caller lacks. */
   readonly lacks?: { readonly operation: string; readonly type: 'topic' | 'group' };

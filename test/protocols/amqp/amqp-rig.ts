@@ -78,12 +78,19 @@ export function story(settings, plot, nodes = 1) {
   return tell({ nodes, settings }, async ({ cluster }) => {
     const { node } = cluster.node(1);
     const [config] = cluster.config(1, ['protocols=amqp']).protocols;
-    await cluster.wait(createServer(node, config).start());
+    const server = createServer(node, config);
+    await cluster.wait(server.start());
     const { network } = cluster.clientPorts();
     const submit = async (command) => {
       expect(await cluster.wait(node.commands().submit(command, 5000))).toMatchObject({ answer: [{ kind: 'done' }] });
       await cluster.run(50);
     };
-    await plot({ cluster, node, submit, open: (options) => connect(cluster, network, config.port, options) });
+    await plot({
+      cluster,
+      node,
+      submit,
+      stats: server.stats,
+      open: (options) => connect(cluster, network, config.port, options),
+    });
   });
 }

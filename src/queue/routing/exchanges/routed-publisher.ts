@@ -33,7 +33,7 @@ import { WaitingPublishes } from './waiting-publishes.ts';
 import type { Resume, WaitingPorts } from './waiting-publishes.ts';
 
 type Sent = Promise<Result<unknown>>;
-type Payload = Pick<RoutedMessage, 'key' | 'value' | 'onCopy'>;
+type Payload = Pick<RoutedMessage, 'key' | 'value' | 'onCopy' | 'unconfirmed'>;
 
 /** Of the messages that wait for the table, or are on their way to temporary queues. */
 const BUFFER_BYTES = 64 << 20;
@@ -104,14 +104,18 @@ export class RoutedPublisher {
 
   publish(vhost: string, route: Route, message: RoutedMessage, user: string | null): Sent {
     const { targets, holders } = route;
-    const { key = null, value, priority, ttlMs } = message;
+    const { key = null, value, priority, ttlMs, unconfirmed } = message;
     const published = publishedHeaders(message, route);
     const headers = withTtl(published, ttlMs);
     const [only] = targets;
     const { publisher } = this.#context.queues;
     const isSingle = targets.length === 1 && holders.length === 0 && message.onCopy === undefined;
     if (isSingle && only?.temporary === null && only.deadLettersRefused !== true)
-      return publisher.publish(only.topic, { key, value, headers: withPriority(headers, priority, only) }, user);
+      return publisher.publish(
+        only.topic,
+        { key, value, headers: withPriority(headers, priority, only), unconfirmed },
+        user,
+      );
     const held = holders.map((exchange) => this.#hold(this.#heldCopy(vhost, exchange, message, published), user));
     return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message, user)]);
   }
@@ -194,7 +198,7 @@ export class RoutedPublisher {
 
   #send(
     { targets, headers: shared, priority }: Rerouted,
-    { key = null, value, onCopy }: Payload,
+    { key = null, value, onCopy, unconfirmed }: Payload,
     user: string | null,
     refusedEarlier?: Set<string>,
   ): Sent {
@@ -209,8 +213,10 @@ export class RoutedPublisher {
     const parcels = new Map<NodeId | string, { node: NodeId; addresses: string[]; message: NewMessage }>();
     for (const target of targets) {
       const headers = withPriority(shared, priority, target);
-      const message = headers === shared ? plain : { key, value, headers };
       const { temporary } = target;
+      const copy = headers === shared ? plain : { key, value, headers };
+      // A temporary queue has no disk, and its copy may be encoded for another node.
+      const message = unconfirmed === undefined || temporary !== null ? copy : { ...copy, unconfirmed };
       if (target.deadLettersRefused === true)
         sent.push(this.#sendOrDeadLetter(target, message, user, fanOut, (refused ??= new Set())));
       else if (temporary === null || onCopy !== undefined) sent.push(this.#sendTo(target, message, user, fanOut));
@@ -260,9 +266,9 @@ export class RoutedPublisher {
   }
 
   #heldCopy(vhost: string, exchange: string, message: RoutedMessage, published: readonly RecordHeader[]): NewMessage {
-    const { key = null, value, ttlMs, delayMs = 0, bcc = NONE } = message;
+    const { key = null, value, ttlMs, delayMs = 0, bcc = NONE, unconfirmed } = message;
     const held = heldHeader(this.#context.image(), vhost, exchange, ttlMs, bcc);
-    return { key, value, headers: [...published, held, textHeader(HEADERS.delay, Math.ceil(delayMs))] };
+    return { key, value, headers: [...published, held, textHeader(HEADERS.delay, Math.ceil(delayMs))], unconfirmed };
   }
 
   async #hold(copy: NewMessage, user: string | null): Sent {
