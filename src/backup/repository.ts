@@ -88,10 +88,14 @@ export class Repository {
     return opened;
   }
 
+  static async exists(store: BackupStore): Promise<boolean> {
+    return (await store.get(DESCRIPTOR)) !== null;
+  }
+
   /** Creates the repository if there is none. Refuses one that belongs to another cluster. */
   static async openFor(clusterId: string, options: RepositoryOptions): Promise<Repository> {
     const { store, crypto, encryption } = options;
-    if ((await store.get(DESCRIPTOR)) === null) {
+    if (!(await Repository.exists(store))) {
       if ((await store.list('backups')).length > 0 || (await store.list('chunks')).length > 0)
         throw new BackupError(
           'refused',

@@ -15,6 +15,7 @@ import type { Manifest } from '../../backup/index.ts';
 import { isCoordinatorTopic } from '../../backup/restore/index.ts';
 import { beginBackup, ClientError } from '../../client/index.ts';
 import { NodeClock, NodeCrypto } from '../../platform/runtime/index.ts';
+import { refuseSharedFileSystem } from '../backup/default-location.ts';
 import { nameList } from '../backup/name-list.ts';
 import { openRepository, repositoryPorts, selectBackup, timeText } from '../backup/open-repository.ts';
 import type { RepositoryFlags } from '../backup/open-repository.ts';
@@ -64,6 +65,7 @@ interface CreateFlags extends RepositoryFlags {
   readonly full?: boolean;
   readonly exclude?: readonly string[];
   readonly allowPartial?: boolean;
+  readonly nodeConfig?: string;
 }
 
 function suggestPartial(error: unknown): never {
@@ -86,8 +88,10 @@ export async function backupCreate(context: CliContext, options: CreateFlags): P
   const isExcluded =
     patterns &&
     ((topic: string): boolean => !isCoordinatorTopic(topic) && patterns.some((each) => matchesTopic(each, topic)));
+  const ports = await repositoryPorts(options, process.env, controls);
+  if (options.nodeConfig !== undefined) await refuseSharedFileSystem(ports.store, options.nodeConfig);
   const { manifest, readBytes, uploadedBytes, futureId } = await createBackup({
-    ...(await repositoryPorts(options, process.env, controls)),
+    ...ports,
     ...controls,
     restarts: RESTARTS_MAX,
     clock: kafka.ports.clock,
