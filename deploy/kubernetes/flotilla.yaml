@@ -1,4 +1,5 @@
-# Three nodes without TLS or authentication, for Kubernetes 1.28 or later. See docs/operate/deployment.md.
+# Three nodes without TLS or authentication, for Kubernetes 1.28 or later. Prefer flotilla-secure.yaml.
+# See docs/operate/deployment.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -30,6 +31,34 @@ spec:
     - { name: rocketmq-grpc, port: 8081 }
     - { name: stomp, port: 61613 }
     - { name: beanstalk, port: 11300 }
+---
+# A peer port without TLS gives full access. This has an effect only if the cluster's network plugin enforces policies.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: flotilla
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: flotilla
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: flotilla
+    # Everyone else: all but 9192 to 9255, the peer ports of up to 64 workers. Adapt it to another peer.port or worker.port.step.
+    - ports:
+        - { protocol: TCP, port: 1, endPort: 9191 }
+        - { protocol: TCP, port: 9256, endPort: 65535 }
+        # For network plugins without endPort. With these, also list the Kafka and admin ports of further workers.
+        - { protocol: TCP, port: 9092 }
+        - { protocol: TCP, port: 9644 }
+        - { protocol: TCP, port: 5672 }
+        - { protocol: TCP, port: 9876 }
+        - { protocol: TCP, port: 8081 }
+        - { protocol: TCP, port: 61613 }
+        - { protocol: TCP, port: 11300 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
