@@ -92,7 +92,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   A10: 'a queue stores each send, and each forwarded copy, once',
   A11: 'the sends and acknowledgements of a transaction take effect together or not at all',
   A12: 'a node whose metadata may be old never says that something does not exist',
-  A13: 'queues deliver from the disk reserve, and a purge empties a queue and frees its space on any number of full disks',
+  A13: 'on any number of full disks, queues deliver, a purge frees their space, and AMQP publishes without confirms are kept',
   A14: 'a busy node runs the sends, acknowledgements and commits of a client that has left, in order',
   J1: "a job's errors, progress and result are those that its workers reported, and are kept for the stated time",
   J2: 'a deduplication id admits one job per window, and suppresses no other message',

@@ -1,13 +1,17 @@
-/** A13: dead letters run into one, two or all disks that are at their reserve or floor, and a purge gets the cluster out. */
+/**
+ * A13: dead letters run into one, two or all disks that are at their reserve or floor, and a purge gets the cluster out. AMQP
+ * publishes without confirms outlast full disks.
+ */
 import { present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { ClientError, openClient } from '../../src/client/index.ts';
 import type { QueueMessage } from '../../src/client/index.ts';
 import { checked } from '../activity.ts';
-import { orClientError, readCounters } from '../adapters/index.ts';
+import { orClientError, readCounters, User } from '../adapters/index.ts';
+import { AmqpClient } from '../wire/amqp-client.ts';
 import { violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
-import { pick } from './harm.ts';
+import { allWhole, pick } from './harm.ts';
 
 const [JOBS, DEAD, QUIET] = ['tight-jobs', 'tight-dead', 'tight-quiet'] as const;
 const JOB = Buffer.alloc(16_000);
@@ -15,6 +19,9 @@ const SENT = 40;
 const REJECTED = 30;
 /** A failover, the expiry of its locks, and a few purges. */
 const BOUND_MS = 40_000;
+const UNCONFIRMED = 5;
+/** Longer than a publish may take. */
+const FULL_MS = 32_000;
 
 async function createQueues(stage: Stage, random: Random): Promise<void> {
   const replicationFactor = Math.min(3, stage.cluster.machineCount);
@@ -51,6 +58,35 @@ async function insist({ cluster, patience }: Stage, what: string, step: () => Pr
     const reason = result instanceof ClientError ? ` (${result.message})` : '';
     if (cluster.world.now() > deadline) violated('A13', `timed out waiting until ${what}${reason}`);
   }
+}
+
+/** Does nothing unless the nodes serve AMQP to guests. */
+async function publishUnconfirmed(stage: Stage, random: Random): Promise<void> {
+  const { cluster } = stage;
+  const { protocols, limits } = cluster.config(1);
+  if (!protocols.some(({ settings }) => settings['amqp.guest.loopback.only'] === 'false')) return;
+  const published = (): number => {
+    const counters = readCounters(cluster, { topic: QUIET, group: '' });
+    return counters === 'loading' || counters === null ? -1 : counters.events.published;
+  };
+  await insist(stage, 'all nodes are ready', () => Promise.resolve(allWhole(cluster) && published() >= 0));
+  const expected = published() + UNCONFIRMED;
+  const user = new User(stage, 'unconfirmed');
+  const client = await cluster.wait(user.connect(() => new AmqpClient(user.ports.clock), 'amqp'));
+  await cluster.wait(client.login());
+  client.send(1, 'channel.open');
+  for (const { disk } of cluster.numbers().map((node) => cluster.machine(node)))
+    disk.capacityBytes = disk.usedBytes() + limits.freeBytesMin / 2;
+  await cluster.run(1500);
+  for (let sent = 0; sent < UNCONFIRMED; sent += 1)
+    client.send(1, 'basic.publish', { routingKey: QUIET }, { properties: {}, body: JOB });
+  if (random.below(2) === 0) client.send(0, 'connection.close', { replyCode: 200 });
+  await cluster.run(FULL_MS);
+  stage.heal();
+  await insist(stage, `${QUIET} has each message without confirms once`, () =>
+    Promise.resolve(published() === expected),
+  );
+  cluster.world.machine(user.name).kill();
 }
 
 export async function fillDisksWithDeadLetters(stage: Stage, random: Random): Promise<void> {
@@ -109,6 +145,7 @@ export async function fillDisksWithDeadLetters(stage: Stage, random: Random): Pr
     return Promise.resolve(source !== null && source.finished.forwarded <= copies && copies <= source.events.rejected);
   });
   cluster.world.machine('tight').kill();
+  if (random.below(2) === 0) await publishUnconfirmed(stage, random);
   for (const topic of [JOBS, DEAD, QUIET])
     await insist(stage, `${topic} is deleted`, async () => {
       await orClientError(stage.admin.deleteTopic(topic));

@@ -38,7 +38,7 @@ export class AmqpUser {
       if (client.closed) continue;
       const channel = new Channel(this.context, client, this.user.name, channels.length + 1, mode);
       channels.push(channel);
-      await channel.call(({ confirm: 'confirm.select', tx: 'tx.select', unconfirmed: 'basic.qos' } as const)[mode]);
+      await channel.call(mode === 'tx' ? 'tx.select' : 'confirm.select');
       if (channel.isOpen) return channel;
       await channel.ended;
     }

@@ -14,7 +14,7 @@ import type {
 import type { ScenarioContext } from '../scenario.ts';
 
 export type Arguments = Readonly<Record<string, string | number>>;
-export type ChannelMode = 'confirm' | 'tx' | 'unconfirmed';
+export type ChannelMode = 'confirm' | 'tx';
 /** RabbitMQ 4.3 counts `reject-requeue` as a failed attempt, and `nack-requeue` not. */
 export type Verdict = 'ack' | 'ack-multiple' | 'nack-requeue' | 'reject-requeue' | 'nack' | 'reject';
 
@@ -102,7 +102,6 @@ export class Channel {
   publish(message: TrackedMessage, address: Address): Promise<void> {
     if (!this.isOpen) return Promise.resolve(message.refused(''));
     this.send(message, address);
-    if (this.#mode === 'unconfirmed') return Promise.resolve(message.unknown());
     return new Promise((resolve) => void this.#unconfirmed.set(++this.#published, { message, resolve }));
   }
 

@@ -44,8 +44,6 @@ export const work = amqpScenario(async (context) => {
     startRounds(context, 'purger', 700, (amqp) =>
       amqp.attempt(jobs.remove('purge'), 'queue.purge', { queue: jobs.name }),
     );
-  // While a disk is full, the node holds its messages in the same batches as those of the other publisher.
-  if (user.oneIn(2)) startPublisher(context, 'unconfirmed', () => toQueue(jobs), { mode: 'unconfirmed' });
   if (user.oneIn(3))
     context.task('grower', async (grower) => {
       await grower.pause(800);

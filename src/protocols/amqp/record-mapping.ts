@@ -55,7 +55,9 @@ const SHOWN_OPTIONS: readonly string[] = [
 const PERSISTENT = 2;
 
 /** What a publish takes from its properties. */
-export type MappedProperties = Required<Omit<RoutedMessage, 'jmsTag' | 'onCopy' | 'exchange' | 'routingKey' | 'value'>>;
+export type MappedProperties = Required<
+  Omit<RoutedMessage, 'jmsTag' | 'onCopy' | 'unconfirmed' | 'exchange' | 'routingKey' | 'value'>
+>;
 
 const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

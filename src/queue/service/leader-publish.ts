@@ -51,7 +51,7 @@ async function isLogFinal(partition: Partition, queues: QueueEngine): Promise<bo
 
 type Outcome = ProduceOutcome & { readonly isFinal?: boolean };
 
-function report(stream: ServerStream<BatchOutcome>, partition: Partition, outcome: Outcome): void {
+function report(stream: ServerStream<BatchOutcome, QueueError>, partition: Partition, outcome: Outcome): void {
   if (outcome.kind === 'acknowledged') return stream.send({ kind: 'committed', base: outcome.base });
   const error = errorOfRefusal(outcome);
   if (error.code === 'unavailable')
