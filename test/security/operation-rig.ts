@@ -7,6 +7,8 @@ import { acl, passwordOf, SaslCluster } from './sasl-cluster.ts';
 const DELAYED = { partition: 0, offset: 0 };
 const FIRST = { partition: 0, offsets: [0] };
 const generic = (operation, input) => ['queueOperation', { operation, input: Buffer.from(JSON.stringify(input)) }];
+/** The rejected message of the queue in use. */
+const rejected = { partition: 0, offset: 0 };
 const AT = 'partition=0&offset=0';
 const RANGE = { from: -1, to: -1, causes: [], maxMessages: 9, cursor: null };
 const SCHEDULE = { name: 'new', cron: null, timeZone: null, everyMs: 3_600_000, missed: 'latest' };
@@ -45,8 +47,10 @@ export const REQUESTS = {
   promoteJobs: { groups: BOTH, kafka: generic('promoteJobs', FIRST), http: ['POST /promote', DELAYED] },
   retryJobs: {
     groups: BOTH,
-    kafka: generic('retryJobs', { partition: 0, offsets: [2] }),
-    http: ['POST /retry', { partition: 0, offset: 2 }],
+    get kafka() {
+      return generic('retryJobs', { partition: 0, offsets: [rejected.offset] });
+    },
+    http: ['POST /retry', rejected],
   },
   purgeByState: {
     groups: BOTH,
@@ -147,6 +151,7 @@ export async function startOperationRig() {
   await cluster.setAcls(Object.keys(USERS).flatMap(aclsOf));
 
   let created = 0;
+  const rejectedOffsets = new Map();
   /** It has a delayed message, a finished one, a dead letter and a schedule. */
   async function create(isQueue) {
     const name = `q${(created += 1)}`;
@@ -160,6 +165,7 @@ export async function startOperationRig() {
       await post('messages', Buffer.from(action));
       const { messages } = await post(`receive?wait=5s&${inGroup}`);
       await post(`settle?${inGroup}`, { action, receipts: [messages[0].receipt] });
+      rejectedOffsets.set(name, messages[0].offset);
     }
     await post('schedules', { name: 'old', every: '24h', value: 'x' });
     await cluster.run(500);
@@ -193,6 +199,7 @@ export async function startOperationRig() {
     const [request, isQueue] = [REQUESTS[name], group === ''];
     if (!unchanged.has(isQueue)) unchanged.set(isQueue, await create(isQueue));
     const topic = unchanged.get(isQueue) + (request.suffix ?? '');
+    rejected.offset = rejectedOffsets.get(unchanged.get(isQueue));
     const error = { kind: 'error', code: 'unavailable', message: 'this node is fenced' };
     const fence = vi.spyOn(node.serving, 'queueRefusal', 'get').mockReturnValue(isFenced ? error : null);
     cluster.takeAudit();

@@ -13,7 +13,10 @@ function outline({ status, error, body }) {
   const fields = Object.entries(body)
     .filter(([key]) => !/At$|^topicId$|^instance$|^knownFrom$/.test(key))
     .map(([key, value]) => `${key}=${Array.isArray(value) ? `[${value.length}]` : JSON.stringify(value)}`);
-  return `${status} ${error ?? fields.join(' ')}`.replaceAll(/\bq\d+/g, 'q').trim();
+  return `${status} ${error ?? fields.join(' ')}`
+    .replaceAll(/\bq\d+/g, 'q')
+    .replaceAll(/"timestamp":\d+,/g, '')
+    .trim();
 }
 
 it('responds as recorded when it allows, denies and is fenced', async () => {
