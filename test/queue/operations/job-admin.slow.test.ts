@@ -1,5 +1,6 @@
 /** Lists, purges by state, and calls on single jobs, in simulated clusters. */
 import { afterEach, expect, it, vi } from 'vitest';
+import type { Job } from '../../../src/client/index.ts';
 import { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { SubscriptionState } from '../../../src/queue/engine/machine/index.ts';
 import { History } from '../../../src/queue/engine/machine/history.ts';
@@ -13,7 +14,7 @@ afterEach(() => vi.restoreAllMocks());
 const range = (length) => Array.from({ length }, (_, at) => at);
 const texts = (jobs) => jobs.map(({ message }) => message?.text());
 
-async function listAll(run, queue, options = {}) {
+async function listAll(run, queue, options = {}): Promise<Job[]> {
   const jobs = [];
   let cursor = null;
   do {
@@ -57,7 +58,9 @@ it.each([
     const { client, run } = rig;
     const queue = await run(client.queue('q', { history: '1h', ...options }));
     const sent = await fill(rig, queue);
-    const expected = STATES.flatMap((state) => sent[state].map(({ id }, at) => `${id} ${state} ${state} ${at + 1}`));
+    const expected: string[] = STATES.flatMap((state) =>
+      sent[state].map(({ id }, at) => `${id} ${state} ${state} ${at + 1}`),
+    );
     for (const max of [1, 3, 100]) {
       const jobs = await listAll(run, queue, { state: STATES, max });
       expect(jobs.map(({ id, state, message }) => `${id} ${state} ${message.text()}`).sort()).toEqual(expected.sort());

@@ -1,4 +1,4 @@
-/** `queue.list`: one page of the jobs of any states. */
+/** `queue.list`: checks its arguments, and turns a page of the node's JSON into jobs. */
 import { MESSAGE_BATCH_MAX } from '../../../kafka-wire/index.ts';
 import { HEADER_LIMITS, LISTED_STATES } from '../../../message/index.ts';
 import type { KafkaClient } from '../../kafka-client.ts';

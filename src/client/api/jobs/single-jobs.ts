@@ -21,15 +21,14 @@ const named = (places: Places): { readonly partition: number; readonly offsets: 
 });
 
 /** One job goes by the request that every release serves. */
-function cancel(
+async function cancel(
   kafka: KafkaClient,
   source: QueueSource,
   places: Places,
   running: boolean,
 ): Promise<readonly boolean[]> {
-  return places.length === 1
-    ? Promise.all([new QueueAdmin(kafka).cancel(source, places[0], running)])
-    : queueOperation(kafka, 'cancelJobs', source, { ...named(places), running });
+  if (places.length === 1) return [await new QueueAdmin(kafka).cancel(source, places[0], running)];
+  return queueOperation(kafka, 'cancelJobs', source, { ...named(places), running });
 }
 
 /** Each step has its own timeout and retries. */

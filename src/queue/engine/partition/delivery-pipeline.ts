@@ -40,6 +40,26 @@ function receiptsOf({ first, last, token }: Grant): Receipt[] {
   return Array.from({ length: last - first + 1 }, (_, index) => ({ offset: first + index, token }));
 }
 
+function deliveryOf(grant: Grant, offset: number, record: Delivery['record'], batch: Uint8Array): Delivery {
+  const { token, attempts, priority, lockMs, requeues, isSuspect, doublings, opensGroup, maxAttempts, isLastAttempt } =
+    grant;
+  return {
+    offset,
+    token,
+    attempts,
+    priority,
+    lockMs,
+    requeues,
+    isSuspect,
+    doublings,
+    opensGroup,
+    maxAttempts,
+    isLastAttempt,
+    record,
+    batch,
+  };
+}
+
 export class DeliveryPipeline {
   readonly #host: DeliveryHost;
   readonly #window: DeliveryWindow;
@@ -167,8 +187,7 @@ export class DeliveryPipeline {
     let storedBytes = 0;
     let payload = 0;
     for (const [index, grant] of grants.entries()) {
-      const { first, last, token, attempts, priority, lockMs, requeues, isSuspect, doublings, opensGroup } = grant;
-      const { maxAttempts, isLastAttempt } = grant;
+      const { first, last, token } = grant;
       if (held.bytes > reservation.bytes) reservation.resize(held.bytes);
       // Those under way are returned too, or they would overtake the returned ones.
       if (held.bytes > 4 * reservation.least && host.memory.isOverdrawn) this.#oversizedBelow = this.#lastToken + 1;
@@ -201,24 +220,7 @@ export class DeliveryPipeline {
         const batch = found.batch.bytes;
         storedBytes += grant.size;
         payload += payloadBytes(record);
-        held.add(
-          {
-            offset,
-            token,
-            attempts,
-            priority,
-            lockMs,
-            requeues,
-            isSuspect,
-            doublings,
-            opensGroup,
-            maxAttempts,
-            isLastAttempt,
-            record,
-            batch,
-          },
-          found,
-        );
+        held.add(deliveryOf(grant, offset, record, batch), found);
       }
     }
     const deliveries = held.finish();

@@ -18,5 +18,8 @@ assert.deepEqual(await queue.receive({ wait: '100ms' }), []);
 const dead = await client.queue('settled.dlq');
 while ((await dead.counts()).ready === 0);
 assert.equal((await queue.redrive()).redriven, 1);
+const [delayed] = (await queue.list({ state: 'delayed' })).jobs;
+assert(await queue.promote(delayed.id));
+assert.equal(await queue.kick(), 1);
 await client.close();
 console.log('finished');
