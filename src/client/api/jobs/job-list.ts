@@ -36,7 +36,7 @@ const bytes = (base64: Base64): Buffer | null => (base64 === null ? null : Buffe
 function listedJob(topic: string, listed: Listed): Job {
   const { partition, keeper, message, errors, dueAt, finishedAt } = listed;
   const reports = { progress: bytes(listed.progress), result: bytes(listed.result) };
-  const job = jobOf(topic, keeper.id, partition, { ...listed, ...NO_CONTENT, ...reports });
+  const job = jobOf(topic, keeper.id, partition, { ...listed, ...NO_CONTENT, ...reports, isInTree: false });
   if (message === null) return { ...job, errors, dueAt, finishedAt };
   const headers = message.headers.map(({ key, value }) => ({ key, value: bytes(value) }));
   const record = { ...message, key: bytes(message.key), value: bytes(message.value), headers };
