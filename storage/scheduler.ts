@@ -80,6 +80,11 @@ export class Scheduler {
     return this.#clock.now();
   }
 
+  /** What had happened to a socket by this time has reached its handler, however long the last turns were. */
+  get polledAt(): number {
+    return this.#slices.polledAt;
+  }
+
   /** Charges the running budget for work that it causes, but that runs outside the scheduler. It also uses up the slice. */
   prepay(ms: number): void {
     if (this.#running === null) return;

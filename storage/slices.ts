@@ -12,6 +12,8 @@ const SHORT_SLICE_MS = 1;
 const SHORT_SHARE = 1 / 4;
 /** Slices stay short for this many turns after a quiet client's request, which is enough to replicate it and to respond. */
 export const SHORT_TURNS = 16;
+/** A socket's close takes up to this many turns from its arrival to its callback. */
+const POLL_TURNS = 4;
 
 /** The current slice, and what the last ones leave to it. Times are in milliseconds. Only the scheduler changes it. */
 export class Slices {
@@ -20,6 +22,8 @@ export class Slices {
   /** The end of this turn will wake the work that waits. */
   isOpen = false;
   #start: number;
+  /** Of the last slices, by their number. */
+  readonly #starts = new Float64Array(POLL_TURNS);
   /** What this slice has charged to light clients, to the others, and without the clock. */
   readonly #used = { lightMs: 0, busyMs: 0, prepaidMs: 0 };
   readonly #short = { until: -1, ms: SHORT_SLICE_MS };
@@ -32,12 +36,17 @@ export class Slices {
     return this.#used.lightMs < LIGHT_SLICE_MS;
   }
 
+  /** The start of the oldest of the last {@link POLL_TURNS} slices. */
+  get polledAt(): number {
+    return this.#starts[(this.number + 1) % POLL_TURNS] ?? 0;
+  }
+
   /** Returns the time since the last slice began. */
   begin(now: number): number {
     const [used, elapsedMs] = [this.#used, now - this.#start];
     this.number += 1;
     this.isOpen = true;
-    this.#start = now;
+    this.#start = this.#starts[this.number % POLL_TURNS] = now;
     used.lightMs = used.busyMs = used.prepaidMs = 0;
     return elapsedMs;
   }

@@ -43,6 +43,10 @@ export class WorkGroup<Budget extends Positioned> {
     this.share = share;
   }
 
+  get hasWaiting(): boolean {
+    return this.line.length + this.#longJobs.length > 0;
+  }
+
   /** The baseline also moves at half the fair rate, so that a stream of new budgets cannot starve the old ones. */
   charge(ms: number): void {
     this.usedMs += ms;

@@ -171,6 +171,8 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   L19: 'a write to a quiet partition stays quick while other traffic fills the links',
   L20: 'a pause of a busy node costs no client much more than the pause',
   L21: 'the only replica serves again without an operator after ENOSPC, a stray file, or a start without its volume',
+  L22: 'a saturated node stores nothing for producers that have timed out and closed',
+  L23: 'a well-behaved client is served during a spike of others, and promptly after it',
   Y1: 'what should expire does, within its delay, and nothing expires early',
   Y2: 'steady use takes steady space',
   Y3: 'a client that was idle for weeks works at once and has lost nothing',

@@ -1,6 +1,7 @@
 /**
  * An epilogue of a campaign, on a cluster of its own. The first node's work takes time, and equal producers saturate it. Workers of each
  * protocol send and leave, and producers with short timeouts send bursts. Then the node's process pauses a few times.
+ * `overload.ts` adds producers that time out, and a last spike with a failover.
  *
  *   A14  the sends, acknowledgements and commits of a client that has left take effect, in order
  *   D16  overload does not change the order of a producer's batches
@@ -15,6 +16,7 @@ import type { Client } from '../../src/client/index.ts';
 import { checked } from '../activity.ts';
 import {
   BatchOrder,
+  IMPATIENT_TOPIC,
   Leavers,
   LEAVING_CLIENTS,
   LEAVING_SETTINGS,
@@ -24,9 +26,11 @@ import {
 import type { LeavingProtocol } from '../busy/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { clockReadings, EventLoop } from '../sim/index.ts';
+import { serveHttp } from '../wire/index.ts';
 import { violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { shuffled } from './harm.ts';
+import { spike, timeOut } from './overload.ts';
 import { timeoutSettings } from './shape.ts';
 import type { CampaignShape } from './shape.ts';
 
@@ -49,14 +53,12 @@ function between(random: Random, least: number, most: number): number {
 
 export async function busyNode(stage: Stage, { flush }: CampaignShape, random: Random): Promise<void> {
   const nodes = random.below(3) === 0 ? 3 : 1;
-  const cluster = stage.cluster.neighbor('busy', { nodes, settings: [`flush=${flush}`, ...SETTINGS] });
+  const cluster = stage.cluster.neighbor('busy', { nodes, serveHttp, settings: [`flush=${flush}`, ...SETTINGS] });
   await cluster.startAll();
   const admin = new AdminClient(cluster.client('admin'));
   const operator = openClient(cluster.client('operator'), (error) => cluster.world.fail(error));
-  const assignments = [cluster.numbers()];
-  await cluster.wait(
-    admin.createTopic({ name: TOPIC, partitions: null, replicationFactor: null, configs: {}, assignments }),
-  );
+  const layout = { partitions: null, replicationFactor: null, configs: {}, assignments: [cluster.numbers()] };
+  for (const name of [TOPIC, IMPATIENT_TOPIC]) await cluster.wait(admin.createTopic({ name, ...layout }));
   await Neighbours.createTopic(cluster, admin);
   const leavers = await cluster.wait(openLeavers(cluster, operator, random.fork('leavers')));
 
@@ -69,12 +71,15 @@ export async function busyNode(stage: Stage, { flush }: CampaignShape, random: R
     ...producers.map((producer) => producer.send(BATCHES)),
     ...leavers.map((each) => each.leave(between(random, 0, 1000))),
   ]);
+  const timedOut = timeOut(cluster, random.fork('impatient'));
   await cluster.run(SATURATED_MS);
   await pauseOften(cluster, loop, neighbours, random.fork('pauses'));
   await cluster.wait(Promise.all([neighbours.stop(), sent]), SETTLE_MS);
 
   for (const each of leavers) await checkLeavers(cluster, each);
   await checkOrder(cluster, operator, producers);
+  (await cluster.wait(timedOut))();
+  await spike(cluster, operator, random.fork('spike'));
   await cluster.wait(operator.close());
   cluster.stopClients();
   for (const node of cluster.numbers()) await cluster.wait(cluster.stop(node));

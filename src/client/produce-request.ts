@@ -12,6 +12,7 @@ type Answer = Decoded<typeof API_TABLE.produce.schema.response>;
 export type PartitionAnswer = Answer['responses'][number]['partitionResponses'][number];
 
 const ACKS = { 0: 0, 1: 1, all: -1 } as const;
+const TIMEOUT_MS_MIN = 1000;
 /** 4 Mbit/s. */
 const SLOW_LINE_BYTES_PER_MS = 500;
 
@@ -30,6 +31,11 @@ export function produceRequest(
   }
   const topicData = [...topics].map(([name, partitionData]) => ({ name, partitionData }));
   return { acks: ACKS[acks], timeoutMs, topicData };
+}
+
+/** How long somebody waits for one of these batches. As the request's timeout, it lets an overloaded node drop them in time. */
+export function remainingMs(sent: readonly Sent[], now: number): number {
+  return sent.reduce((ms, { queue }) => Math.max(ms, Math.ceil(queue.sentDeadline - now)), TIMEOUT_MS_MIN);
 }
 
 /**

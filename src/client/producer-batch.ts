@@ -18,6 +18,7 @@ import type { NewRecord } from '../../storage/batch/index.ts';
 import { ClientError } from './client-error.ts';
 import { buildCompressed } from './producer-codecs.ts';
 import type { Codec } from './producer-codecs.ts';
+import { SendPace } from './send-pace.ts';
 
 export interface Delivery {
   readonly topic: string;
@@ -54,6 +55,8 @@ export interface ProducerBatch {
   identity: ProducerIdentity | null;
   /** The node that it was sent to last; null: not yet. */
   leader: number | null;
+  /** When it was first sent; monotonic. */
+  sentAt: number;
   /** An attempt ended without a definite refusal, so it may be in the log. */
   inDoubt: boolean;
   /** Its last attempt was sent behind another batch. The HTTP API's relay may deliver the two in either order. */
@@ -90,6 +93,9 @@ export class PartitionQueue {
   acknowledgedAt = -Infinity;
   /** Records were refused, so the batches behind them need new sequence numbers: see {@link unnumber}. */
   hasGap = false;
+  /** The latest deadline of the records that were sent. Their batches may need all those before them. */
+  sentDeadline = -Infinity;
+  readonly pace = new SendPace();
   /** Lowered when a batch is split. */
   #bytesMax = Infinity;
   #open: OpenRecord[] = [];
@@ -134,9 +140,13 @@ export class PartitionQueue {
     return full;
   }
 
+  hasRoom(inflightMax: number): boolean {
+    return !this.recovering && !this.#failed && this.#inflight.length < inflightMax;
+  }
+
   /** The next batch to send to the node `leader`, now in flight; null: none, or not now. */
   take(leader: number, inflightMax: number, identity: ProducerIdentity | null): ProducerBatch | null {
-    if (this.recovering || this.#failed || this.#inflight.length >= inflightMax) return null;
+    if (!this.hasRoom(inflightMax)) return null;
     if (this.#waiting.length === 0 && this.#open.length > 0) this.#seal();
     const [batch] = this.#waiting;
     if (batch === undefined) return null;
@@ -149,9 +159,26 @@ export class PartitionQueue {
     batch.bytes ??= this.#build(batch, identity);
     batch.identity = numberedBy;
     batch.leader = leader;
+    this.sentDeadline = Math.max(this.sentDeadline, batch.records.at(-1)?.deadline ?? -Infinity);
     batch.wasPipelined = this.#inflight.length > 0;
     this.#inflight.push(batch);
     return batch;
+  }
+
+  /** Divides the next batch, unless it has been numbered, so that it has at most `count` records. */
+  limitNext(count: number): void {
+    if (this.#waiting.length === 0 && this.#open.length > count) this.#seal();
+    const [batch] = this.#waiting;
+    if (batch?.bytes !== null || batch.records.length <= count) return;
+    const { number, records } = batch;
+    const size = (batch.size * count) / records.length;
+    const first = { ...batch, records: records.slice(0, count), size };
+    this.#waiting.splice(0, 1, first, {
+      ...batch,
+      number: number + count,
+      records: records.slice(count),
+      size: batch.size - size,
+    });
   }
 
   /** False once its fate was decided without waiting for the answer (see {@link drop}). */
@@ -265,20 +292,20 @@ export class PartitionQueue {
     return over;
   }
 
-  /** Takes out the expired records that were never sent. */
-  expireUnsent(now: number): readonly OpenRecord[] {
+  /** Takes out the records without a sequence number whose deadline is not after `time`. */
+  expireUnsent(time: number): readonly ProducerBatch[] {
     const oldest = this.#waiting.find(({ bytes }) => bytes === null)?.records[0] ?? this.#open[0];
-    if (oldest === undefined || oldest.deadline > now) return [];
-    if ((this.#open[0]?.deadline ?? Infinity) <= now) this.#seal();
-    const over: (readonly OpenRecord[])[] = [];
+    if (oldest === undefined || oldest.deadline > time) return [];
+    if ((this.#open[0]?.deadline ?? Infinity) <= time) this.#seal();
+    const over: ProducerBatch[] = [];
     this.#waiting = this.#waiting.flatMap((batch) => {
       const { bytes, records } = batch;
-      const live = bytes === null ? records.findIndex(({ deadline }) => deadline > now) : 0;
+      const live = bytes === null ? records.findIndex(({ deadline }) => deadline > time) : 0;
       if (live === 0) return batch;
-      over.push(live < 0 ? records : records.slice(0, live));
+      over.push(live < 0 ? batch : { ...batch, records: records.slice(0, live) });
       return live < 0 ? [] : { ...batch, records: records.slice(live) };
     });
-    return over.flat();
+    return over;
   }
 
   /** Takes out everything that was ever sent and everything else too when `all`. */
@@ -309,6 +336,7 @@ export class PartitionQueue {
       bytes: null,
       identity: null,
       leader: null,
+      sentAt: Infinity,
       inDoubt: false,
     });
     this.#nextNumber += this.#open.length;

@@ -11,6 +11,8 @@
  * written is given up, its numbers are lost: all that was sent after it fails too (nobody knows what became of it; answers
  * that still come say nothing any more), and the rest goes on under a new identity. When the log has lost acknowledged batches, the
  * leader refuses the next one for its numbers. That batch and those behind it are sent again under a new identity.
+ *
+ * With strict timeouts, a record whose acknowledgement would come too late is withheld. It has no number yet, so it leaves no gap.
  */
 import { millis } from '../../raft/index.ts';
 import type { Timer } from '../platform/ports/index.ts';
@@ -21,7 +23,7 @@ import { ClientError, refusal } from './client-error.ts';
 import { Deadlines } from './deadlines.ts';
 import type { KafkaClient } from './kafka-client.ts';
 import { Partitioner } from './partitioner.ts';
-import { answersTo, produceRequest, silenceMax } from './produce-request.ts';
+import { answersTo, produceRequest, remainingMs, silenceMax } from './produce-request.ts';
 import type { PartitionAnswer, Sent } from './produce-request.ts';
 import { PartitionQueue, recordSize } from './producer-batch.ts';
 import type { Delivered, Delivery, ProducerBatch, ProducerIdentity } from './producer-batch.ts';
@@ -80,6 +82,9 @@ interface Refused {
   readonly fit: BatchFit | null;
   readonly error: ClientError;
 }
+
+/** A batch can lose its numbers after an attempt, for example when the client moves to another cluster. */
+const wasSent = ({ leader }: ProducerBatch): boolean => leader !== null;
 
 /** Fails the records at fault, or divides the batch to find them. False if the refusal is not about single records. */
 function split(queue: PartitionQueue, batch: ProducerBatch, { answer, fit, error }: Refused): boolean {
@@ -176,7 +181,11 @@ export class Producer {
     const now = this.#client.ports.clock.now();
     const deadline = now + this.#options.deliveryTimeoutMs;
     let queue: PartitionQueue | null = null;
-    const pending = this.#deadlines.start(() => settled(this.#search.lastError(topic) ?? this.#timedOut(queue)), now);
+    const pending = this.#deadlines.start(() => {
+      const error = this.#search.lastError(topic);
+      if (error === undefined && queue !== null) this.#expireUnsent(queue, deadline);
+      settled(error ?? this.#timedOut(queue));
+    }, now);
     if (this.#search.isOver(topic, record.partition ?? 0)) queue = this.#place(record, size, deadline, settled);
     else {
       const place = (): void => void (queue = this.#place(record, size, deadline, settled));
@@ -290,11 +299,11 @@ export class Producer {
   #pump(): void {
     if (this.#closed !== null) return;
     if (this.#aborted !== null) return this.#failUnsent(this.#aborted);
+    const now = this.#client.ports.clock.now();
     // A record that has timed out must not be sent for the first time.
-    if (this.#isStrict) for (const queue of this.#queues.values()) this.#expireUnsent(queue);
+    if (this.#isStrict) for (const queue of this.#queues.values()) this.#expireUnsent(queue, now);
     if (this.#moves !== this.#client.moves && !this.#forgetCluster()) return;
     if (this.#options.idempotent && this.#identity === null) return this.#identify();
-    const now = this.#client.ports.clock.now();
     for (;;) {
       const byLeader = new Map<number, Sent[]>();
       for (const queue of this.#queues.values()) {
@@ -310,18 +319,30 @@ export class Producer {
           if (queue.inflight === 0) this.#recover(queue);
           continue;
         }
-        // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake a refused one.
-        const isKnown = queue.acknowledgedAs === this.#identity && now - queue.acknowledgedAt < KNOWN_MS;
-        const inflightMax = this.#options.splitsBatches && !isKnown ? 1 : this.#options.inflightMax;
-        const batch = queue.take(known.leader, inflightMax, this.#identity);
+        const batch = this.#take(queue, known.leader, now);
         if (batch === null) continue;
         const sent = byLeader.get(known.leader);
         if (sent === undefined) byLeader.set(known.leader, [{ queue, batch }]);
         else sent.push({ queue, batch });
       }
       if (byLeader.size === 0) return;
-      for (const [node, sent] of byLeader) this.#send(node, sent);
+      for (const [node, sent] of byLeader) this.#send(node, sent, now);
     }
+  }
+
+  #take(queue: PartitionQueue, leader: number, now: number): ProducerBatch | null {
+    const { splitsBatches, deliveryTimeoutMs } = this.#options;
+    // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake a refused one.
+    const isKnown = queue.acknowledgedAs === this.#identity && now - queue.acknowledgedAt < KNOWN_MS;
+    const recordsMax = this.#isStrict ? queue.pace.recordsMax(deliveryTimeoutMs, now) : Infinity;
+    const inflightMax = (splitsBatches && !isKnown) || recordsMax < Infinity ? 1 : this.#options.inflightMax;
+    if (recordsMax < Infinity && queue.hasRoom(inflightMax)) {
+      this.#withhold(queue, now);
+      queue.limitNext(recordsMax);
+    }
+    const batch = queue.take(leader, inflightMax, this.#identity);
+    if (batch !== null) batch.sentAt = Math.min(batch.sentAt, now);
+    return batch;
   }
 
   /** The new cluster may have given this producer id to another client. False while requests to the former one have yet to fail. */
@@ -370,12 +391,13 @@ export class Producer {
     );
   }
 
-  #send(node: number, sent: readonly Sent[]): void {
+  #send(node: number, sent: readonly Sent[], now: number): void {
     this.#client.keepFresh(sent.map(({ queue }) => queue.topic));
     const { acks, requestTimeoutMs } = this.#options;
     const api = API_TABLE.produce.schema;
-    const body = produceRequest(sent, acks, requestTimeoutMs);
-    const silenceMs = silenceMax(sent, requestTimeoutMs);
+    const timeoutMs = this.#isStrict ? Math.min(requestTimeoutMs, remainingMs(sent, now)) : requestTimeoutMs;
+    const body = produceRequest(sent, acks, timeoutMs);
+    const silenceMs = silenceMax(sent, timeoutMs);
     const failed = (error: unknown): void => {
       if (!(error instanceof ClientError)) throw error;
       for (const { queue, batch } of sent) this.#onError(queue, batch, error);
@@ -402,6 +424,7 @@ export class Producer {
       return this.#onError(queue, batch, new ClientError('protocol', 'the response omits this partition'));
     if (answer.errorCode === 0) {
       queue.acknowledgedAt = this.#client.ports.clock.now();
+      queue.pace.onAcknowledged(batch.records.length, batch.sentAt, queue.acknowledgedAt);
       return queue.settle(batch, { baseOffset: answer.baseOffset });
     }
     if (answer.errorCode === DUPLICATE) return queue.settle(batch, { baseOffset: null });
@@ -476,27 +499,42 @@ export class Producer {
   }
 
   #expire(queue: PartitionQueue, reason?: ClientError): void {
-    const sent = queue.inflight === 0 ? queue.expireSent(this.#client.ports.clock.now()) : [];
+    const now = this.#client.ports.clock.now();
+    const sent = queue.inflight === 0 ? queue.expireSent(now) : [];
     if (sent.length > 0) {
       const error = this.#timedOut(queue);
       for (const batch of sent) queue.settle(batch, error);
       this.#numbersLost(queue, error);
     }
-    this.#expireUnsent(queue, reason);
+    this.#expireUnsent(queue, now, reason);
   }
 
-  #expireUnsent(queue: PartitionQueue, reason?: ClientError): void {
+  #expireUnsent(queue: PartitionQueue, time: number, reason?: ClientError): void {
     if (!queue.ready) return;
-    let error = reason;
-    for (const { delivered } of queue.expireUnsent(this.#client.ports.clock.now()))
-      delivered((error ??= this.#timedOut(queue)));
+    for (const batch of queue.expireUnsent(time)) {
+      const error = reason ?? this.#timedOut(queue, wasSent(batch) ? undefined : 'not stored: could not be sent');
+      for (const { delivered } of batch.records) delivered(error);
+    }
   }
 
-  #timedOut(queue: PartitionQueue | null): ClientError {
+  /** An overloaded node would store these records after their callers have timed out, and make all later ones late as well. */
+  #withhold(queue: PartitionQueue, now: number): void {
+    const { deliveryTimeoutMs } = this.#options;
+    const neededMs = queue.pace.neededMs(deliveryTimeoutMs, now);
+    for (const batch of queue.expireUnsent(now + neededMs)) {
+      const message =
+        `not stored: ${queue.topic}-${queue.index} is slow to acknowledge, and the record had less than ${Math.round(neededMs)} ms ` +
+        `of its timeout of ${deliveryTimeoutMs} ms left; send less, or raise the timeout`;
+      const error = wasSent(batch) ? this.#timedOut(queue) : new ClientError('timeout', message);
+      for (const { delivered } of batch.records) delivered(error);
+    }
+  }
+
+  #timedOut(queue: PartitionQueue | null, outcome = 'not acknowledged'): ClientError {
     const last = queue?.lastError ?? null;
     return new ClientError(
       'timeout',
-      `not acknowledged within ${this.#options.deliveryTimeoutMs} ms${last === null ? '' : `: ${last.message}`}`,
+      `${outcome} within ${this.#options.deliveryTimeoutMs} ms${last === null ? '' : `: ${last.message}`}`,
       { addresses: last?.addresses ?? [], cause: last },
     );
   }

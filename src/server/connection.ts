@@ -138,6 +138,7 @@ export class ClientConnection implements ConnectionInfo {
   #isOutOfMemory = false;
   #isStreamPaused = false;
   #isPaused = false;
+  #resumedAt = -Infinity;
   #isAdvancing = false;
   #mustRepeat = false;
   #isFlushDue = false;
@@ -222,6 +223,15 @@ export class ClientConnection implements ConnectionInfo {
 
   get stuckMs(): number {
     return this.#output.stuckMs;
+  }
+
+  /**
+   * How long after `time` the client was certainly still connected. Call it when the socket has closed. The node sees a close some
+   * turns late, and not at all while it does not read the socket.
+   */
+  openMsSince(time: number): number {
+    if (this.#isPaused) return 0;
+    return Math.max(0, Scheduler.of(this.#options.shared.clock).polledAt - Math.max(time, this.#resumedAt));
   }
 
   /** The client has settled a delivery. That shows that it reads, long before the socket's buffers do. */
@@ -605,11 +615,16 @@ export class ClientConnection implements ConnectionInfo {
     if (isPaused !== this.#isPaused) {
       this.#isPaused = isPaused;
       if (isPaused) this.#socket.pause();
-      else this.#socket.resume();
+      else this.#resumeReading();
     }
     if (isOutOfMemory === this.#isOutOfMemory) return;
     this.#isOutOfMemory = isOutOfMemory;
     this.#session.onBlocked?.(isOutOfMemory);
+  }
+
+  #resumeReading(): void {
+    this.#resumedAt = this.#options.shared.clock.now();
+    this.#socket.resume();
   }
 
   /** False if it had ended before. */

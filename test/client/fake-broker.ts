@@ -41,6 +41,8 @@ export interface FakeCluster {
   readonly refreshes: number[];
   /** Called before a produce is applied; a number is answered as the error code, 'lost': applied and never answered. */
   onProduce: (node: number, count: number) => number | 'lost' | null;
+  /** How long a produce of so many records waits for its response. */
+  produceMs: (records: number, timeoutMs: number) => number;
   /** Called for a fetch: an answer's error code for its partitions. */
   onFetch: () => number | null;
   /** A partition more, led by node 1. */
@@ -57,6 +59,7 @@ interface FakeOptions {
   readonly partitions: number;
   readonly requestTimeoutMs?: number;
   readonly callTimeoutMs?: number;
+  readonly strictTimeouts?: boolean;
   /** The error code of every InitProducerId response. */
   readonly producerIdError?: number;
 }
@@ -109,7 +112,7 @@ function append(
   return { errorCode: 0, baseOffset };
 }
 
-function produceHandler(cluster: Cluster, node: number): ApiHandler {
+function produceHandler(cluster: Cluster, node: number, wait: (milliseconds: number) => Promise<void>): ApiHandler {
   let count = 0;
   return apiHandler(
     API_TABLE.produce,
@@ -131,7 +134,9 @@ function produceHandler(cluster: Cluster, node: number): ApiHandler {
       }));
       if (request.acks === 0) return { kind: 'none' };
       if (fault === 'lost') return new Promise(() => undefined);
-      return respond({ responses }) as HandlerResult<never>;
+      const result = respond({ responses }) as HandlerResult<never>;
+      const delayMs = cluster.produceMs(cluster.produces.at(-1)?.records ?? 0, request.timeoutMs);
+      return delayMs === 0 ? result : wait(delayMs).then(() => result);
     },
     { pipelined: true },
   );
@@ -209,6 +214,7 @@ export async function fakeCluster(options: FakeOptions): Promise<FakeCluster> {
     clientId: 'test',
     requestTimeoutMs: options.requestTimeoutMs ?? 1000,
     callTimeoutMs: options.callTimeoutMs ?? 10_000,
+    strictTimeouts: options.strictTimeouts ?? false,
   });
   const cluster: Cluster = {
     world,
@@ -219,6 +225,7 @@ export async function fakeCluster(options: FakeOptions): Promise<FakeCluster> {
     creates: [],
     refreshes: [],
     onProduce: () => null,
+    produceMs: () => 0,
     onFetch: () => null,
     addPartition: () => void partitions.push(newPartition(1)),
     kill: (node) => {
@@ -246,7 +253,7 @@ export async function fakeCluster(options: FakeOptions): Promise<FakeCluster> {
       apiHandler(API_TABLE.apiVersions, () => respond({ errorCode: 0, apiKeys: versions })),
       metadataHandler(cluster, node, () => ids.filter((id) => !dead.has(id))),
       apiHandler(API_TABLE.describeCluster, () => respond({ errorCode: 0, clusterId: 'fake', brokers: [] })),
-      produceHandler(cluster, node),
+      produceHandler(cluster, node, wait),
       fetchHandler(cluster, node, wait),
       listOffsetsHandler(cluster),
       apiHandler(API_TABLE.describeConfigs, ({ resources }) =>

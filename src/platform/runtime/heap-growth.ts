@@ -32,6 +32,11 @@ const PERCENT_MIN = 50;
 const EXTERNAL_PRESSURE_BYTES = 80 << 20;
 /** A collection costs CPU time that grows with the heap. A larger heap waits for V8 to start one. */
 const FORCED_COLLECTION_BYTES_MAX = 64 << 20;
+/**
+ * V8 sizes the young generation from the machine's memory, and Node 26 lets it grow to 64 MiB and more. With less room than this, it
+ * stops growing at a share of the room.
+ */
+const YOUNG = { roomBytesMin: 64 << 20, share: 1 / 4 };
 
 /** V8's `--heap-growing-percent` for a heap of so many bytes. */
 export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): number {
@@ -41,6 +46,8 @@ export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): n
 export interface Heap {
   usedBytes(): number;
   setGrowingPercent(percent: number): void;
+  /** Lets the young generation grow only if it is smaller than `bytes` now. */
+  limitYoung(bytes: number): void;
   /** Starts a full collection. */
   collect(): void;
   /** Returns freed buffers to the operating system. */
@@ -49,10 +56,17 @@ export interface Heap {
 
 export function processHeap(log: LogSink): Heap {
   // Loaded by who needs it: 2 ms of a start.
-  const { getHeapStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8');
+  const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8');
+  let mayYoungGrow = true;
   return {
     usedBytes: () => getHeapStatistics().used_heap_size,
     setGrowingPercent: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
+    limitYoung(bytes) {
+      const size = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')?.space_size ?? 0;
+      const mayGrow = size < bytes;
+      if (mayGrow !== mayYoungGrow) setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`);
+      mayYoungGrow = mayGrow;
+    },
     // `gc()` would block the process for the whole collection. The buffer's pages are never touched, so it takes no memory.
     collect: () => void Buffer.allocUnsafeSlow(EXTERNAL_PRESSURE_BYTES),
     release: () => void trimAllocator(log),
@@ -68,6 +82,7 @@ export function keepHeapRoom(roomBytes: number, network: Arrivals, clock: Clock,
   const setRoom = (): void => {
     const wanted = heapGrowingPercent(heap.usedBytes(), isStreaming ? roomBytes : Math.min(roomBytes, CALM_ROOM_BYTES));
     if (wanted !== percent) heap.setGrowingPercent((percent = wanted));
+    if (roomBytes < YOUNG.roomBytesMin) heap.limitYoung(roomBytes * YOUNG.share);
   };
   const check = (): void => {
     clock.setTimer(CHECK_INTERVAL, check, 'aligned');

@@ -63,6 +63,10 @@ interface SocketHandle {
   readonly bytesWritten: number;
   readonly writeQueueSize: number;
   readonly _parent?: SocketHandle;
+  /** While this is true, Node's stream does not start reading by itself. */
+  reading?: boolean;
+  readStart?(): number;
+  readStop?(): number;
 }
 
 function handleOf(socket: Socket): SocketHandle | null | undefined {
@@ -79,6 +83,9 @@ class NodeConnection implements Connection {
   #local = false;
   #drainWanted = false;
   #isBroken = false;
+  /** The last read was large, so more is probably waiting. */
+  #isStreaming = false;
+  #isReadStopped = false;
   readonly #received: (bytes: number) => void;
 
   constructor(socket: Socket, received: (bytes: number) => void, certificateSubject: CertificateSubject | null = null) {
@@ -98,7 +105,8 @@ class NodeConnection implements Connection {
     socket.on('data', (chunk: Buffer) => {
       this.#received(chunk.length);
       if (this.#local) return;
-      if (mayReadDirectly && chunk.length >= LARGE_READ_BYTES) {
+      this.#isStreaming = chunk.length >= LARGE_READ_BYTES;
+      if (mayReadDirectly && this.#isStreaming) {
         mayReadDirectly = false;
         setImmediate(readDirectly, socket, () => (this.#local ? null : (handler.readTarget?.() ?? null)));
       }
@@ -151,11 +159,23 @@ class NodeConnection implements Connection {
     return this.#write(buffers, (error) => written(error instanceof Error));
   }
 
+  /**
+   * A paused stream goes on reading until it holds 64 KiB (16 KiB on Node 20), outside every budget. That lets it see a hang-up
+   * behind a little data. Behind much data it would not, so then the bytes stay in the kernel.
+   */
   pause(): void {
-    if (!this.#isBroken) this.#socket.pause();
+    if (this.#isBroken) return;
+    this.#socket.pause();
+    const handle = handleOf(this.#socket);
+    if (!this.#isStreaming || this.sink === undefined || handle?.readStop === undefined) return;
+    this.#isReadStopped = handle.reading = true;
+    handle.readStop();
   }
 
   resume(): void {
+    const handle = handleOf(this.#socket);
+    if (this.#isReadStopped && handle?.reading === true) handle.readStart?.();
+    this.#isReadStopped = false;
     this.#socket.resume();
   }
 
@@ -164,7 +184,7 @@ class NodeConnection implements Connection {
     this.#local = true;
     const socket = this.#socket;
     // What still comes in is dropped, but must be read for the other side's end to be seen.
-    socket.resume();
+    this.resume();
     socket.end();
     const timeout = setTimeout(() => socket.destroy(), END_TIMEOUT_MS);
     timeout.unref();
@@ -186,7 +206,7 @@ class NodeConnection implements Connection {
       if (error == null || socket.destroyed || socket.readableEnded) return done(error);
       this.#isBroken = true;
       socket.once('end', () => socket.destroy(error)).once('close', () => done(error));
-      socket.resume();
+      this.resume();
     };
     socket._write = (chunk, encoding, callback) => ((done = callback), write(chunk, encoding, onWritten));
     socket._writev = (chunks, callback) => ((done = callback), writev?.(chunks, onWritten));

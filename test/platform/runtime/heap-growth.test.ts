@@ -25,13 +25,18 @@ it('a heap much larger than the room may grow by half', () => {
 });
 
 /** What is done to a heap of `usedMib` while 4 MiB arrive after each of the pauses, and in the minute after. */
-async function heapEvents(usedMib: number, pausesMs: readonly number[]): Promise<readonly (number | string)[]> {
+async function heapEvents(
+  usedMib: number,
+  pausesMs: readonly number[],
+  roomMib = 128,
+): Promise<readonly (number | string)[]> {
   const clock = new TestClock();
   const events: (number | string)[] = [];
   let arrive = (): void => undefined;
-  keepHeapRoom(128 * MIB, { afterReceiving: (_bytes, arrived) => (arrive = arrived) }, clock, {
+  keepHeapRoom(roomMib * MIB, { afterReceiving: (_bytes, arrived) => (arrive = arrived) }, clock, {
     usedBytes: () => usedMib * MIB,
     setGrowingPercent: (percent) => events.push(percent),
+    limitYoung: (bytes) => events.push(`young ${bytes / MIB}`),
     release: () => events.push('release'),
     collect: () => events.push('collect'),
   });
@@ -54,4 +59,9 @@ it('gives light traffic no more room', async () => {
 
 it('starts no collection of a large heap', async () => {
   expect(await heapEvents(128, [10, 10])).toEqual([50, 100, 50, 'release']);
+});
+
+it('limits the young generation only when there is little room', async () => {
+  expect(await heapEvents(16, [], 32)).toContain('young 8');
+  expect(await heapEvents(16, [], 64)).toEqual([300]);
 });

@@ -1,6 +1,6 @@
 /** The real network keeps the contract over loopback sockets. */
 import { once } from 'node:events';
-import { connect, Server } from 'node:net';
+import { connect, Server, Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NodeNetwork } from '../../../src/platform/runtime/node-network.ts';
 import type { Connection, ConnectionHandler } from '../../../src/platform/ports/index.ts';
@@ -126,4 +126,33 @@ test.each([
   if (finder === 'a write') server.write([Buffer.from('blocked')]);
   expect([await closed, received]).toEqual(['reset', 2 * bytes + 1000]);
   await listener.close();
+});
+
+test('a connection that pauses during a stream leaves the rest in the kernel, and gets it all later', async () => {
+  const pause = vi.spyOn(Socket.prototype, 'pause');
+  onTestFinished(() => pause.mockRestore());
+  const sent = Buffer.alloc(1 << 20, 'stream');
+  const chunks: Buffer[] = [];
+  let accepted: Connection | undefined;
+  let [onPaused, onClosed] = [(): void => undefined, (): void => undefined];
+  const paused = new Promise<void>((resolve) => (onPaused = resolve));
+  const closed = new Promise<void>((resolve) => (onClosed = resolve));
+  const listener = await network.listen('127.0.0.1', 0, (connection) => ({
+    onData(chunk) {
+      chunks.push(chunk);
+      if (accepted !== undefined || chunk.length < 32 << 10) return;
+      (accepted = connection).pause();
+      onPaused();
+    },
+    onDrain: () => undefined,
+    onClose: () => onClosed(),
+  }));
+  onTestFinished(() => listener.close());
+  connect(listener.port, '127.0.0.1').resume().end(sent);
+  await paused;
+  for (let turn = 0; turn < 10; turn += 1) await new Promise(setImmediate);
+  expect((pause.mock.contexts.at(-1) as Socket).readableLength).toBe(0);
+  accepted?.resume();
+  await closed;
+  expect(Buffer.concat(chunks).equals(sent)).toBe(true);
 });

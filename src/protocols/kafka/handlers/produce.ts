@@ -34,7 +34,7 @@ import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
-import { isStaleCopy, refuseOverload, unlessOverloaded } from './produce-overload.ts';
+import { isStaleCopy, refuseOverload, throttleMsOf, unlessOverloaded } from './produce-overload.ts';
 import { ProduceRefusals } from './produce-refusals.ts';
 import type { SentBatch } from './produce-refusals.ts';
 import { ProduceVerification } from './produce-verification.ts';
@@ -111,6 +111,7 @@ interface TopicAnswer {
 
 /** Collects the answers of one request; answers once, when all are there or time is over. */
 class PendingProduce {
+  throttleTimeMs = 0;
   readonly #broker: BrokerView;
   readonly #listener: string | undefined;
   readonly #acks: number;
@@ -190,6 +191,7 @@ class PendingProduce {
     }));
     return {
       responses,
+      throttleTimeMs: this.throttleTimeMs,
       nodeEndpoints: leaders.length === 0 ? [] : leaderEndpoints(this.#broker.image(), leaders, this.#listener),
     };
   }
@@ -331,6 +333,7 @@ function produceOne(
             verify: verification.of(to.topic.name, index),
           }
         : { internal: false, version, admission, isVerified, refusedBefore };
+    producing.pending.throttleTimeMs = throttleMsOf(context);
     to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settleSent));
   };
   if (target.kind === 'failed') return append(target);
@@ -341,8 +344,9 @@ function produceOne(
   const rules = target.partition.settings.admission;
   const isPlain = ((bytes[ATTRIBUTES_AT] ?? 0) & COMPRESSION_BITS) === 0 && rules.compression === undefined;
   if (isPlain && bytes.length <= DIRECT_BYTES_MAX) return append(target);
-  const steps = admitClientBatch(bytes, rules, version, broker.clock.wallNow(), broker.clock.pendingStepMs);
-  const admission = producing.budget.run(unlessOverloaded(producing, steps));
+  const admission = unlessOverloaded(producing, () =>
+    admitClientBatch(bytes, rules, version, broker.clock.wallNow(), broker.clock.pendingStepMs),
+  );
   if (!(admission instanceof Promise)) return append(target, admission);
   // The partition may have been moved or deleted in the meantime.
   return admission.then((result) => append(targetOf(broker, topic, asked, context), result));
@@ -377,7 +381,9 @@ export function produceHandler(broker: BrokerView, coordinator: TransactionVerif
       transactionalId === null
         ? null
         : new ProduceVerification(verifier, broker.clock, transactionalId, context.version);
-    const budget = context.backlog?.budget ?? Scheduler.of(broker.clock).current;
+    const { backlog } = context;
+    if (backlog !== undefined && request.acks !== 0 && request.timeoutMs > 0) backlog.timeoutMs = request.timeoutMs;
+    const budget = backlog?.budget ?? Scheduler.of(broker.clock).current;
     const refusals = refusalsByConnection.get(budget) ?? new ProduceRefusals();
     refusalsByConnection.set(budget, refusals);
     const appending = order.run(

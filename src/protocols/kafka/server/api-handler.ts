@@ -5,22 +5,14 @@
 import type { ApiSchema, Decoded, Encodable, ServedApi } from '../../../kafka-wire/index.ts';
 import type { SecurityProtocol } from '../../../platform/ports/index.ts';
 import type { Caller, RequestAccess } from '../../../security/index.ts';
-import type { WorkBudget } from '../../../../storage/index.ts';
 import type { ClientWork, ConsumerInfo } from '../../../server/index.ts';
 import type { ClientSession } from './client-session.ts';
+import type { SendBacklog } from './send-backlog.ts';
 import type { SharedBuffer } from '../../../../storage/index.ts';
 
 export interface ListenerIdentity {
   readonly name: string;
   readonly protocol: SecurityProtocol;
-}
-
-export interface SendBacklog {
-  /** The connection's, and its `waitedMs` when the request arrived. */
-  readonly budget: WorkBudget;
-  readonly waitedMsBefore: number;
-  /** Once they are stopped, the connection's remaining batches are dropped. */
-  readonly sends: { readonly areStopped: boolean; stop(reason: string): void };
 }
 
 /** What a handler may know of where a request came from. */

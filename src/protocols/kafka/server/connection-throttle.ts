@@ -104,7 +104,8 @@ export class RequestMeter {
   encode<Frame>(body: unknown, write: (body: unknown) => Frame): Frame {
     if (this.#isFetch)
       this.account.charge('consumer_byte_rate', recordBytes(body as FetchResponse | QueueReceiveResponse));
-    const throttleTimeMs = Math.min(THROTTLE_TIME_MAX, this.account.delayMs(this.#costs));
+    const { throttleTimeMs: overloadMs = 0 } = body as { readonly throttleTimeMs?: number };
+    const throttleTimeMs = Math.max(overloadMs, Math.min(THROTTLE_TIME_MAX, this.account.delayMs(this.#costs)));
     return this.account.timed(() => write({ ...(body as object), throttleTimeMs }));
   }
 }

@@ -25,7 +25,7 @@ import {
   WireError,
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, Encodable, SaslAuthenticateResponse, WireCodec } from '../../../kafka-wire/index.ts';
-import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext, SendBacklog } from './api-handler.ts';
+import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext } from './api-handler.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
@@ -34,6 +34,8 @@ import { failureOf, LeftRequests, runsAfterDisconnect, settlesMessages } from '.
 import type { LeftRequestsByClient } from './left-requests.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
 import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
+import { waitedMsOf } from './send-backlog.ts';
+import type { ConnectionSends, SendBacklog } from './send-backlog.ts';
 
 export interface RequestLimits {
   /** Largest request, without its size field (Kafka: socket.request.max.bytes). */
@@ -121,7 +123,9 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #usesSasl: boolean;
   readonly #account: ClientConnection['account'];
   readonly #throttle: ConnectionThrottle;
-  readonly #sends = {
+  readonly #sends: ConnectionSends = {
+    left: null,
+    isPatient: false,
     areStopped: false,
     stop: (reason: string): void => {
       this.#sends.areStopped = true;
@@ -241,6 +245,8 @@ export class KafkaConnection implements Session<Buffer> {
     const left: Turn[] = [];
     this.#closed = true;
     this.#throttle.close();
+    const oldest = this.#turns.find(({ context }) => context.backlog !== undefined)?.context.backlog;
+    if (oldest !== undefined) this.#sends.left = { oldest, openMs: this.#connection.openMsSince(oldest.receivedAt) };
     for (const turn of this.#turns.splice(0)) {
       const { name } = turn.handler.api.schema;
       const isWanted = hasLeft && turn.result === null && runsAfterDisconnect(turn.handler);
@@ -300,7 +306,7 @@ export class KafkaConnection implements Session<Buffer> {
 
   readonly #isOverdue = (): boolean => {
     const backlog = this.#turns[0]?.context.backlog;
-    return backlog !== undefined && this.#budget.waitedMs - backlog.waitedMsBefore > OVERDUE_MS;
+    return backlog !== undefined && waitedMsOf(backlog) > OVERDUE_MS;
   };
 
   readonly #isGone = (): boolean => this.#closed;
@@ -330,12 +336,16 @@ export class KafkaConnection implements Session<Buffer> {
     this.#connection.clientName = clientId;
     const memory = hold(frame);
     // Other requests may be parked for long, and must not keep their frame alive.
-    const budget = this.#budget;
     const context =
       apiKey === PRODUCE_KEY
-        ? this.#contextOf(apiVersion, clientId, memory, { budget, waitedMsBefore: budget.waitedMs, sends: this.#sends })
+        ? this.#contextOf(apiVersion, clientId, memory, this.#newBacklog())
         : this.#contextOf(apiVersion, clientId);
     this.#queue(handler, correlationId, context, frame.length, read);
+  }
+
+  #newBacklog(): SendBacklog {
+    const { budget, receivedAt } = this.#connection;
+    return { budget, waitedMsBefore: budget.waitedMs, receivedAt, timeoutMs: Infinity, sends: this.#sends };
   }
 
   #queue(

@@ -46,18 +46,24 @@ async function node(leftRequests?) {
     const [[budget]] = enqueue.mock.calls;
     return () => scheduler.enqueue(budget);
   };
-  const codes = () => {
+  /** The node runs turns for other clients meanwhile. */
+  const stayBusy = async (ms, turnMs = 10) => {
+    for (let spent = 0; spent < ms; spent += turnMs) {
+      scheduler.client().later(() => undefined);
+      await clock.advance(turnMs);
+    }
+  };
+  const responses = () => {
     const reader = new FrameReader(1 << 20);
     for (const bytes of client.connection.written.splice(0)) reader.push(bytes);
     const found = [];
     for (let next = reader.next(); next.kind === 'frame'; next = reader.next()) {
       const { bodyAt } = readResponseHeader(next.bytes, schema, 7);
-      found.push(
-        new WireCodec().decodeResponse(schema, 7, next.bytes, bodyAt).responses[0].partitionResponses[0].errorCode,
-      );
+      found.push(new WireCodec().decodeResponse(schema, 7, next.bytes, bodyAt));
     }
     return found;
   };
+  const codes = () => responses().map((each) => each.responses[0].partitionResponses[0].errorCode);
   const settle = () => clock.advance(100);
   return {
     rig,
@@ -67,6 +73,8 @@ async function node(leftRequests?) {
     produce,
     sendAndWait,
     sendAndStarve,
+    stayBusy,
+    responses,
     codes,
     settle,
     logEnd: () => hosted.partition(1).replica.log.logEnd,
@@ -101,6 +109,77 @@ it.each([
     expect([logEnd(), scheduler.stats.refused, drops.length]).toEqual([end, 2 - end, Number(end === 0)]);
   },
 );
+
+it.each([
+  ['at its timeout', [{}, {}], 1000, 10, 0],
+  ['shortly before its timeout', [{}, {}], 900, 200, 0],
+  ['before its timeout, which has not passed yet', [{}, {}], 700, 100, 2],
+  ['well before its timeout', [{}, {}], 300, 5000, 2],
+  ['well before the timeout of its oldest request', [{ timeoutMs: 30_000 }, { timeoutMs: 100 }], 1000, 5000, 2],
+  ['at the timeout of its oldest request', [{}, { timeoutMs: 30_000 }], 1000, 10, 0],
+  ['with acks=0', [{ acks: 0 }, { acks: 0 }], 1000, 5000, 2],
+  ['without a timeout', [{ timeoutMs: 0 }, { timeoutMs: 0 }], 1000, 5000, 2],
+])('drops all batches of a client that closes %s, or none', async (_, sends, openMs, laterMs, end) => {
+  const { client, produce, sendAndStarve, stayBusy, settle, logEnd } = await node();
+  const giveTurn = sendAndStarve(...sends.map((each) => produce(each)));
+  await stayBusy(openMs);
+  gone(client, 'ended');
+  await stayBusy(laterMs);
+  giveTurn();
+  await settle();
+  expect(logEnd()).toBe(end);
+});
+
+it('keeps the batches of a client whose close is seen late, after a long turn', async () => {
+  const { client, produce, sendAndStarve, stayBusy, settle, logEnd } = await node();
+  const giveTurn = sendAndStarve(produce());
+  await stayBusy(2000, 2000);
+  gone(client, 'ended');
+  giveTurn();
+  await settle();
+  expect(logEnd()).toBe(1);
+});
+
+it('keeps the batches of a client whose close is seen late, because its socket was not read', async () => {
+  const { client, produce, sendAndStarve, stayBusy, settle, logEnd } = await node();
+  const giveTurn = sendAndStarve(...Array.from({ length: 70 }, () => produce()));
+  await stayBusy(2000);
+  gone(client, 'reset');
+  giveTurn();
+  await settle();
+  expect(logEnd()).toBe(70);
+});
+
+it.each([
+  ['drops', true, 0],
+  ['appends', false, 2],
+])('holds a costly batch whose turn comes just before its timeout, and then %s it', async (_, closes, end) => {
+  const { client, produce, sendAndStarve, stayBusy, logEnd } = await node();
+  const giveTurn = sendAndStarve(produce({ isLarge: true }), produce());
+  await stayBusy(900);
+  giveTurn();
+  await stayBusy(100);
+  expect(logEnd()).toBe(0);
+  if (closes) gone(client, 'ended');
+  await stayBusy(400);
+  expect(logEnd()).toBe(end);
+});
+
+it.each([
+  [900, true, 0],
+  [2000, true, 2000],
+  [20_000, true, 5000],
+  [2000, false, 0],
+])('after a wait of %i ms, with others waiting: %s, asks for a pause of %i ms', async (waitMs, isBusy, throttleMs) => {
+  const { clock, scheduler, produce, sendAndStarve, responses, settle } = await node();
+  const giveTurn = sendAndStarve(produce());
+  await clock.advance(waitMs);
+  const other = scheduler.client();
+  if (isBusy) for (let jobs = 0; jobs < 2; jobs += 1) void other.group.beginLongJob(other);
+  giveTurn();
+  await settle();
+  expect(responses().map(({ throttleTimeMs }) => Math.floor(throttleTimeMs / 100) * 100)).toEqual([throttleMs]);
+});
 
 it("skips a left batch that was appended before, but not its producer's next one", async () => {
   const { rig, client, produce, sendAndStarve, settle, logEnd } = await node();

@@ -1,0 +1,83 @@
+/** A producer with a strict timeout sends a slow node only what can still be acknowledged in time. */
+import { expect, it } from 'vitest';
+import { Producer } from '../../src/client/index.ts';
+import type { ClientError } from '../../src/client/index.ts';
+import { fakeCluster } from './fake-broker.ts';
+
+async function rig(timeoutMs = 30_000) {
+  const options = { requestTimeoutMs: 20_000, callTimeoutMs: timeoutMs, strictTimeouts: true };
+  const cluster = await fakeCluster({ seed: 'overload', nodes: 1, partitions: 1, ...options });
+  const producer = new Producer(cluster.client, { deliveryTimeoutMs: timeoutMs, splitsBatches: true });
+  const outcomes: Promise<string>[] = [];
+  const send = (): void => {
+    const sent = producer.send({ topic: 'orders', partition: 0, key: null, value: Buffer.from(`${outcomes.length}`) });
+    const failed = ({ kind, message }: ClientError): string => `${kind}: ${message}`;
+    outcomes.push(sent.then(() => 'acknowledged', failed));
+  };
+  const offer = async (count: number, everyMs: number): Promise<void> => {
+    for (let sent = 0; sent < count; sent += 1) {
+      send();
+      await cluster.world.runFor(everyMs);
+    }
+  };
+  return { cluster, offer, results: () => cluster.world.complete(Promise.all(outcomes)) };
+}
+
+it('withholds what would be late, says that it is not stored, and keeps the rest in order', async () => {
+  const { cluster, offer, results } = await rig();
+  cluster.produceMs = (records) => 1000 * records;
+  await offer(200, 200);
+  const outcomes = await results();
+  const stored = cluster.values(0).map(Number);
+  const withheld = outcomes.flatMap((outcome, at) => (outcome.startsWith('timeout: not stored') ? [at] : []));
+  expect(outcomes.join()).toContain('orders-0 is slow to acknowledge');
+  expect(withheld.filter((at) => stored.includes(at))).toEqual([]);
+  expect(withheld.length + stored.length).toBe(200);
+  expect(stored).toEqual([...new Set(stored)].sort((left, right) => left - right));
+  expect(stored.filter((at) => outcomes[at] === 'acknowledged').length).toBeGreaterThan(0.9 * stored.length);
+});
+
+it('withholds nothing after a single stall', async () => {
+  const { cluster, offer, results } = await rig(20_000);
+  cluster.produceMs = () => (cluster.produces.length === 3 ? 18_000 : 0);
+  await offer(100, 200);
+  expect(new Set(await results())).toEqual(new Set(['acknowledged']));
+});
+
+it('lets its batches grow when the latency does not depend on their size', async () => {
+  const { cluster, offer, results } = await rig();
+  cluster.produceMs = () => 3000;
+  await offer(600, 100);
+  expect(new Set(await results())).toEqual(new Set(['acknowledged']));
+});
+
+it('says which records were never sent when their timeout passes', async () => {
+  const { cluster, offer, results } = await rig(3000);
+  cluster.onProduce = () => 'lost';
+  await offer(1, 500);
+  cluster.onProduce = () => 19;
+  cluster.produceMs = () => 10_000;
+  await offer(1, 500);
+  expect(await results()).toEqual([
+    expect.stringMatching(/^timeout: not acknowledged within 3000 ms/),
+    expect.stringMatching(/^timeout: not stored: could not be sent within 3000 ms/),
+  ]);
+  expect(cluster.values(0)).toEqual(['0']);
+});
+
+it('gives a request the time that its records have left', async () => {
+  const { cluster, offer, results } = await rig(3000);
+  const timeouts: number[] = [];
+  cluster.produceMs = (_, timeoutMs) => (timeouts.push(Math.round(timeoutMs / 500) * 500) === 1 ? 2000 : 0);
+  await offer(2, 500);
+  await results();
+  expect(timeouts).toEqual([3000, 1500]);
+});
+
+it('sends each record once with a timeout of 0, however slow the node is', async () => {
+  const { cluster, offer, results } = await rig(0);
+  cluster.produceMs = () => 3000;
+  await offer(50, 200);
+  expect(new Set(await results())).toEqual(new Set(['acknowledged']));
+  expect(cluster.values(0)).toHaveLength(50);
+});
