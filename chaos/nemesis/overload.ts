@@ -72,5 +72,5 @@ export async function spike(cluster: SimCluster, operator: Client, random: Rando
   await cluster.wait(Promise.all([running, victim === null ? null : failOver(victim)]));
   await cluster.run(RECOVERY_MS);
   await cluster.wait(expectServed(cluster, quiet, SERVED_MS.calm, `${RECOVERY_MS} ms after a spike`));
-  if (victim !== null) await cluster.start(victim);
+  if (victim !== null) await cluster.wait(cluster.start(victim));
 }
