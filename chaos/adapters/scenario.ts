@@ -11,6 +11,8 @@ export interface Scenario {
   readonly protocols: readonly ProtocolName[];
   /** Node settings that it needs, as `key=value`. */
   readonly settings?: readonly string[];
+  /** The nodes' old space, from which their limits on state follow. By default they have none. */
+  readonly oldSpaceBytes?: number;
   /** Sets up and spawns its clients. The cluster is healthy until the promise resolves, and for a moment after it. */
   start(context: ScenarioContext): Promise<void>;
 }

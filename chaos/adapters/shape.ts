@@ -3,6 +3,7 @@ import { present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { AMQP_SCENARIOS } from './amqp/index.ts';
 import { JOB_SCENARIOS } from './jobs/index.ts';
+import { leaks } from './leaks/scenario.ts';
 import { OTHER_SCENARIOS } from './other-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { transfers } from './transfers/scenario.ts';
@@ -27,6 +28,8 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   ...OTHER_SCENARIOS,
   ...JOB_SCENARIOS,
   transfers,
+  // No seed draws it: the other scenarios could not create their queues beside it.
+  leaks,
 };
 export const SCENARIO_NAMES = Object.keys(SCENARIOS);
 
@@ -91,4 +94,8 @@ export function adapterSettings({ scenarios }: AdapterShape): readonly string[] 
   const all = scenarios.map(scenarioOf);
   const protocols = new Set(all.flatMap((scenario) => scenario.protocols));
   return [`protocols=${[...protocols].join(',') || 'none'}`, ...new Set(all.flatMap(({ settings = [] }) => settings))];
+}
+
+export function adapterOldSpace({ scenarios }: AdapterShape): number | undefined {
+  return scenarios.map((name) => scenarioOf(name).oldSpaceBytes).find((bytes) => bytes !== undefined);
 }

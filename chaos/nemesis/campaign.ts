@@ -10,7 +10,7 @@
 import { FLOOR_LEVEL } from '../../src/platform/feature-level/index.ts';
 import { seededRandom } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
-import { adapterSettings, AdapterWorkload } from '../adapters/index.ts';
+import { adapterOldSpace, adapterSettings, AdapterWorkload } from '../adapters/index.ts';
 import type { Ledger } from '../adapters/index.ts';
 import { BOUNDS, describeCluster, LastCopies, lookAtEnd, QueueStates } from '../checkers/index.ts';
 import type { Expectations, LoudOutcome, Recovery } from '../checkers/index.ts';
@@ -186,6 +186,8 @@ export function stageOf(seed: string, shape: CampaignShape, record: boolean): St
   if (shape.leaderRacks?.length)
     for (const [at, workers] of stage.machines.entries())
       for (const node of workers) stage.cluster.configure(node, [`rack=rack-${at + 1}`]);
+  if (adapters)
+    for (const node of stage.cluster.numbers()) stage.cluster.machine(node).oldSpaceBytes = adapterOldSpace(adapters);
   stage.patience = shape.timeouts;
   stage.invariants.queueStates = new QueueStates(stage.markers);
   return stage;

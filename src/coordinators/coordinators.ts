@@ -48,7 +48,7 @@ const MINUTE_MS = 60_000;
 
 export interface CoordinatorsOptions {
   readonly config: NodeConfig;
-  readonly ports: Pick<Ports, 'clock' | 'random' | 'log' | 'patterns'>;
+  readonly ports: Pick<Ports, 'clock' | 'random' | 'log' | 'patterns' | 'host'>;
   readonly image: () => MetadataImage;
   readonly isStale: () => boolean;
   readonly rpc: Rpc;
@@ -77,6 +77,7 @@ export class Coordinators {
     const { config, ports, image, rpc, producerIds, ensureTopic } = options;
     const { clock, log: sink } = ports;
     this.#hosting = options.hosting;
+    const heap = { state: options.memory, host: ports.host };
     const rewrites = {
       compactionBytesMin: config.thresholds?.coordinatorRewrite ?? DEFAULT_COORDINATOR_SETTINGS.compactionBytesMin,
       rewriteBatchBytes: config.thresholds?.coordinatorRewriteBatch ?? DEFAULT_COORDINATOR_SETTINGS.rewriteBatchBytes,
@@ -102,6 +103,7 @@ export class Coordinators {
       random: ports.random.fork('groups'),
       sink,
       image,
+      heap,
       isStale: options.isStale,
       servesRocketMq: config.protocols.some(({ name }) => name === 'rocketmq'),
       ensureOffsetsTopic: () => ensureTopic(OFFSETS_TOPIC, config.topics.offsets),
@@ -123,6 +125,7 @@ export class Coordinators {
       clock,
       sink,
       image,
+      heap,
       ensureTopic: () => ensureTopic(TRANSACTIONS_TOPIC, config.topics.transactions),
       markers: new MarkerSender({ rpc, image, clock, sink, settings }),
       freshProducerId: () => producerIds.next(),

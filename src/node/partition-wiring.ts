@@ -4,6 +4,7 @@ import { Scheduler } from '../../storage/index.ts';
 import type { BrokerLife } from '../cluster/controller/index.ts';
 import { hasAbsentReplica } from '../cluster/metadata/index.ts';
 import {
+  AbortMemory,
   Hosting,
   dependsOn,
   exchangeVoterEnds,
@@ -15,7 +16,7 @@ import {
   QuorumGroups,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
-import { longNow } from '../platform/ports/index.ts';
+import { limitedLog, longNow } from '../platform/ports/index.ts';
 import { Replica } from '../replication/replica/index.ts';
 import type { Needs } from './builder-context.ts';
 import { groupConfig } from './node-groups.ts';
@@ -33,8 +34,14 @@ export function makeHosting(
     image: () => parts.image(),
     partition: (topicId, index) => parts.later.hosting.partition(topicId, index),
   });
-  const producerMemory = new ProducerMemory(parts.memory.limit('producers'), () => ports.clock.now(), ports.log);
+  const producerMemory = new ProducerMemory(parts.memory.limit('producers'), limitedLog(ports.log, ports.clock));
   parts.memory.report('producers', producerMemory);
+  const abortMemory = new AbortMemory(parts.memory.limit('aborts'), ports.clock, () =>
+    parts.later.hosting
+      .all()
+      .map(({ id, producers }) => ({ topic: id.topic, size: producers.state.aborted.entries.length })),
+  );
+  parts.memory.report('aborts', abortMemory.usage);
   return new Hosting({
     self: config.node,
     incarnation,
@@ -65,6 +72,7 @@ export function makeHosting(
       onPinned: (partition) => parts.later.forwarding.onPinned(partition),
       producerPeers: (id) => producers.peersOf(id),
       producerMemory,
+      abortMemory,
       isHeld: (id) => parts.later.backups.holds.covers(id),
       dependsOnLowNodes: (id) => dependsOnNodes(parts.later, id, parts.later.withoutSpace.latest.sends),
       hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(parts.image(), topicId, index),

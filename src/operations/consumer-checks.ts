@@ -1,6 +1,7 @@
 /** Finds consumer groups that have an old backlog and commit no progress while they are observed. */
 import { groupLag } from '../client/index.ts';
 import type { GroupAdmin, PartitionLag } from '../client/index.ts';
+import { describeNames } from '../cluster/memory/index.ts';
 import { counted, unchecked } from './finding.ts';
 import type { Finding } from './finding.ts';
 import type { OperationContext } from './operation-context.ts';
@@ -22,6 +23,8 @@ export interface StuckLimits {
 export const COPY_GROUP_PREFIX = 'flotilla-copy.';
 
 const CONCURRENT_GROUPS = 8;
+/** Of each kind of finding. A client that leaks groups leaves thousands of stuck ones. */
+const GROUPS_SHOWN = 10;
 
 function warning(message: string, fix: string): Finding {
   return { check: 'consumers', severity: 'warning', node: null, message, fix };
@@ -82,24 +85,36 @@ async function checkProgress(
   ];
 }
 
+/** The findings of the first groups, and one that counts the others. */
+function summarised(byGroup: ReadonlyMap<string, Finding>, state: string): readonly Finding[] {
+  const findings = [...byGroup.values()];
+  const next = findings[GROUPS_SHOWN];
+  if (next === undefined || findings.length === GROUPS_SHOWN + 1) return findings;
+  const others = [...byGroup.keys()].slice(GROUPS_SHOWN);
+  const message = `${state}: ${describeNames(others.length, 'more groups', others)}`;
+  const fix = 'list them with `flotilla group list`, and remove unused ones with `flotilla group delete`';
+  return [...findings.slice(0, GROUPS_SHOWN), { ...next, message, fix }];
+}
+
 export async function checkConsumers(
   context: CheckContext,
   { stuckAfter, observe }: StuckLimits,
 ): Promise<readonly Finding[]> {
   const groups = await context.attempt(context.access.groups.list());
   if (groups instanceof Error) return [unchecked('consumers', 'consumer groups', groups.message)];
-  const findings: Finding[] = [];
+  const [ahead, unknown, stuck] = [new Map<string, Finding>(), new Map<string, Finding>(), new Map<string, Finding>()];
   const backlogs: Backlog[] = [];
   const queue = groups.filter(({ group }) => !group.startsWith(COPY_GROUP_PREFIX)).values();
   const worker = async (): Promise<void> => {
     for (const { group } of queue) {
       const backlog = await context.attempt(backlogOf(context, group, stuckAfter));
       if (!(backlog instanceof Error) && backlog.ahead !== null)
-        findings.push(warning(backlog.ahead.message, backlog.ahead.fix));
-      if (backlog instanceof Error) findings.push(unchecked('consumers', `group ${group}`, backlog.message));
+        ahead.set(group, warning(backlog.ahead.message, backlog.ahead.fix));
+      if (backlog instanceof Error) unknown.set(group, unchecked('consumers', `group ${group}`, backlog.message));
       else if (backlog.old.length > 0) backlogs.push(backlog);
       else if (backlog.unavailable > 0)
-        findings.push(
+        unknown.set(
+          group,
           unchecked('consumers', `group ${group}`, `${counted(backlog.unavailable, 'partition')} unavailable`),
         );
     }
@@ -109,7 +124,14 @@ export async function checkConsumers(
     context.note(`observing ${counted(backlogs.length, 'lagging group')} for ${observe} s`);
     await context.access.kafka.sleep(observe * 1000);
   }
-  for (const backlog of backlogs) findings.push(...(await checkProgress(context, backlog)));
+  // Groups with members come first: somebody is waiting for those.
+  for (const backlog of backlogs.toSorted((a, b) => Number(a.members.length === 0) - Number(b.members.length === 0)))
+    for (const finding of await checkProgress(context, backlog)) stuck.set(backlog.group, finding);
+  const findings = [
+    ...summarised(ahead, 'committed beyond the end'),
+    ...summarised(unknown, 'not checked'),
+    ...summarised(stuck, 'stuck or lagging'),
+  ];
   if (findings.length > 0) return findings;
   return [
     {

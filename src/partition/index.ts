@@ -46,6 +46,7 @@ export { NodeBackups } from './backup/node-backups.ts';
 export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
 export { windowBatches } from './producers/producer-window.ts';
+export { AbortMemory } from './transactions/abort-memory.ts';
 export { ProducerMemory } from './producers/producer-memory.ts';
 export { ProducerExchange } from './producers/producer-exchange.ts';
 export {

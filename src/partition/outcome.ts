@@ -26,6 +26,8 @@ export type PartitionRefusal =
   | { readonly kind: 'larger-than-segment'; readonly reason: string }
   /** `fit` is null for a single message. */
   | { readonly kind: 'queue-full'; readonly reason: string; readonly fit: BatchFit | null }
+  /** The state that the batch would add does not fit into the node's memory. */
+  | { readonly kind: 'no-memory'; readonly reason: string }
   /** A mirror or a restore is importing the topic. */
   | { readonly kind: 'read-only'; readonly reason: string }
   | { readonly kind: 'out-of-order-sequence'; readonly reason: string }

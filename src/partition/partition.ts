@@ -35,6 +35,7 @@ import type { PartitionSettings } from './partition-settings.ts';
 import { PartitionWrites } from './writes/partition-writes.ts';
 import type { Leading } from './writes/partition-writes.ts';
 import type { RunSteps } from './writes/repeated-batch.ts';
+import type { AbortMemory } from './transactions/abort-memory.ts';
 import type { ProducerMemory } from './producers/producer-memory.ts';
 import type { ProducerPeers } from './producers/producer-replay.ts';
 import { ProducerTracker } from './producers/producer-tracker.ts';
@@ -80,6 +81,7 @@ export interface PartitionHooks {
   readonly onPinned?: (partition: Partition) => void;
   readonly producerPeers?: (id: PartitionId) => ProducerPeers;
   readonly producerMemory?: ProducerMemory;
+  readonly abortMemory?: AbortMemory;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
   /** Whether it cannot commit without nodes that are low on disk space. */

@@ -7,7 +7,7 @@ import { ProducerState } from '../../src/partition/producers/producer-state.ts';
 function rig(areRecent) {
   const warnings = [];
   const sink = { log: (_level, message) => warnings.push(message) };
-  const memory = new ProducerMemory(100 * STATE_KINDS.producers.costs.producer, () => 0, sink);
+  const memory = new ProducerMemory(100 * STATE_KINDS.producers.costs.producer, sink);
   const holder = { topic: 't', size: () => state.size, shrinkTo: (size) => state.shrinkTo(size, () => areRecent) };
   const state = new ProducerState(undefined, (added) => memory.onAdded(holder, added));
   let end = 0;
@@ -31,14 +31,14 @@ it('forgets the least recent producers, without a warning if they were idle', ()
   expect(warnings).toEqual([]);
 });
 
-it('keeps open transactions and the newest producer above the limit, and warns once', () => {
+it('keeps open transactions and the newest producer above the limit, and warns', () => {
   const { state, write, warnings } = rig(true);
   write(0, 150, true);
   write(150, 400);
   expect([...state.transactions.openProducers].filter((id) => state.get(id) !== null)).toHaveLength(150);
   expect(state.get(399)).not.toBeNull();
   expect(state.size).toBeLessThan(160);
-  expect(warnings).toEqual([expect.stringContaining('no memory for more producers')]);
+  expect([...new Set(warnings)]).toEqual([expect.stringContaining('no memory for more producers')]);
 });
 
 it('counts a restored state, and not a closed one', () => {

@@ -1,7 +1,19 @@
 /** Limits on the state that clients can make a node remember. See docs/internals/state-memory.md. */
 export { describeNames } from './describe-names.ts';
-export { clusterLimit, kindLimit, mebibytes, memoryRemedy, nodeLimit, noMemoryFor, STATE_KINDS } from './kinds.ts';
+export {
+  clusterLimit,
+  heapCapacity,
+  kindLimit,
+  mebibytes,
+  memoryRemedy,
+  nodeLimit,
+  noMemoryFor,
+  STATE_KINDS,
+} from './kinds.ts';
 export type { StateKind } from './kinds.ts';
+export { addsGroupConfigs, groupConfigBytes } from './config-costs.ts';
+export { levelWithin, SharedLimit } from './shared-limit.ts';
+export type { SharedLimitOptions } from './shared-limit.ts';
 export { StateMemory, WARNING_SHARE } from './state-memory.ts';
 export type { KindUsage, UsageSource } from './state-memory.ts';
 export {
@@ -18,5 +30,6 @@ export {
   ReplicaCharges,
   replicaCost,
   replicaLimit,
+  topicDetailsCost,
 } from './replica-charges.ts';
 export type { Purpose } from './replica-charges.ts';

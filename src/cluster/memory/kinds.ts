@@ -10,9 +10,11 @@ const KIB = 1024;
 interface KindDefinition {
   /** Completes "no memory for more …". */
   readonly label: string;
-  /** Of the state memory. The shares add up to 1. */
+  /** Of the state memory. The shares of the kinds in the heap add up to 1. */
   readonly share: number;
-  /** Bytes of heap for each item. */
+  /** It is held in buffers, so its share comes on top. */
+  readonly isOffHeap?: true;
+  /** Bytes for each item. */
   readonly costs: Readonly<Record<string, number>>;
   /** How to free some. */
   readonly remedy: string;
@@ -26,11 +28,16 @@ export const STATE_KINDS = {
     costs: {
       topic: 3 * KIB,
       partition: KIB,
+      subscription: 512,
+      // Of a subscription's name, and of the long values of configs.
+      character: 2,
       topicReplica: 22 * KIB,
       queueReplica: 60 * KIB,
+      subscriptionReplica: 24 * KIB,
       // The least that they take, without any record.
       idleTopicReplica: 15 * KIB,
       idleQueueReplica: 50 * KIB,
+      idleSubscriptionReplica: 12 * KIB,
     },
     remedy: 'use fewer partitions, delete unused topics or queues, add nodes',
   },
@@ -38,21 +45,42 @@ export const STATE_KINDS = {
     label: 'groups and offsets',
     share: 0.15,
     // `record`: of a group, a member or a share partition. `topic`: each one in which a group has offsets.
-    costs: { group: 1900, topic: 300, offset: 380, character: 2, record: 600, recordByte: 5 },
+    costs: { group: 1900, topic: 300, offset: 380, character: 2, record: 1000, recordByte: 5 },
     remedy: 'delete unused groups',
+  },
+  configs: {
+    label: 'group configs',
+    share: 0.01,
+    costs: { group: 300, entry: 80, character: 2 },
+    remedy: 'delete the configs of unused groups',
   },
   producers: {
     label: 'producers',
-    share: 0.12,
+    share: 0.08,
     // In each replica, with all five batches.
-    costs: { producer: 900 },
+    costs: { producer: 1000 },
     remedy: 'reuse producers, lower producer.id.expiration.ms',
   },
   transactions: {
     label: 'transactional ids',
     share: 0.05,
-    costs: { transactionalId: 350, recordByte: 2 },
+    costs: { transactionalId: 750, recordByte: 2 },
     remedy: 'reuse transactional ids, lower transactional.id.expiration.ms',
+  },
+  aborts: {
+    label: 'aborted transactions',
+    share: 0.03,
+    // In each replica that the transaction wrote to.
+    costs: { abort: 80 },
+    remedy: 'fix the producers that keep aborting, shorten the retention of their topics',
+  },
+  deduplication: {
+    label: 'deduplication ids',
+    share: 0.3,
+    isOffHeap: true,
+    // On the leader of partition 0.
+    costs: { id: 8 },
+    remedy: 'shorten queue.dedupe.window.ms',
   },
   schedules: {
     label: 'schedules',
@@ -71,7 +99,7 @@ export const STATE_KINDS = {
     label: 'schemas',
     share: 0.03,
     // For each byte of `SchemaState.bytes`.
-    costs: { registryByte: 2 },
+    costs: { registryByte: 3 },
     remedy: 'delete unused subjects permanently',
   },
   security: {
@@ -87,6 +115,15 @@ export type StateKind = keyof typeof STATE_KINDS;
 /** A kind's limit in bytes on a node with this much state memory. An unknown size limits nothing. */
 export function kindLimit(stateBytes: number | undefined, kind: StateKind): number {
   return stateBytes === undefined ? Infinity : Math.floor(stateBytes * STATE_KINDS[kind].share);
+}
+
+/** Above this share of the old space, V8 does little but collect garbage. */
+const USABLE_SHARE = 0.9;
+const EMPTY_NODE_BYTES = 20 << 20;
+
+/** The most state that a heap can hold at all. An unknown size limits nothing. */
+export function heapCapacity(oldSpaceBytes: number | undefined): number {
+  return (oldSpaceBytes ?? Infinity) * USABLE_SHARE - EMPTY_NODE_BYTES;
 }
 
 export function nodeLimit({ brokers }: Pick<MetadataImage, 'brokers'>, node: NodeId, kind: StateKind): number {

@@ -4,6 +4,7 @@ import { TopicChanges } from '../metadata/index.ts';
 import type { MetadataImage, SecurityImage, Topic } from '../metadata/index.ts';
 import { ROUTING_LIMITS } from '../metadata/routing/index.ts';
 import { REGISTRY_BYTES_MAX } from '../metadata/schemas/index.ts';
+import { groupConfigBytes } from './config-costs.ts';
 import { describeNames } from './describe-names.ts';
 import { clusterLimit, STATE_KINDS } from './kinds.ts';
 import { ReplicaCharges, replicaLimit } from './replica-charges.ts';
@@ -56,6 +57,11 @@ export function reportMetadataUsage(memory: StateMemory, self: NodeId, image: ()
     },
     limit: () => replicaLimit(image(), self, 'growth'),
     describe: () => describeTopics(image()),
+  });
+  memory.report('configs', {
+    bytes: () => groupConfigBytes(image().groupConfigs),
+    limit: () => clusterLimit(image(), 'configs'),
+    describe: () => describeNames(image().groupConfigs.size, 'groups', image().groupConfigs.keys()),
   });
   const { tableByte } = STATE_KINDS.routing.costs;
   memory.report('routing', {

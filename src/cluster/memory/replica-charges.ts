@@ -1,7 +1,8 @@
 /** What topics and queues cost each node, and how far they may grow. See docs/internals/state-memory.md. */
 import type { NodeId } from '../../../raft/index.ts';
-import { countMachines, DEFAULT_REDUNDANCY, queueMode } from '../metadata/index.ts';
+import { countMachines, DEFAULT_REDUNDANCY, queueMode, subscriptionsOf } from '../metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../metadata/index.ts';
+import { longCharacters } from './config-costs.ts';
 import { nodeLimit, STATE_KINDS } from './kinds.ts';
 
 /** Of the share of `replicas`. */
@@ -12,6 +13,8 @@ const RESERVE = 0.1;
  * copy or a restore. That may borrow the shares of the other kinds.
  */
 export type Purpose = 'growth' | 'existing';
+
+type Charged = Pick<Topic, 'configs' | 'subscriptions'>;
 
 export function replicaLimit(image: MetadataImage, node: NodeId, purpose: Purpose): number {
   if (purpose === 'existing') return image.brokers.get(node)?.settings?.stateBytes ?? Infinity;
@@ -24,14 +27,25 @@ export function replicaLimit(image: MetadataImage, node: NodeId, purpose: Purpos
 }
 
 /** A follower is charged as much as a leader, so a failover needs no memory. */
-export function replicaCost(topic: Pick<Topic, 'configs'>): number {
+export function replicaCost(topic: Charged): number {
   const { costs } = STATE_KINDS.replicas;
-  return queueMode(topic) === null ? costs.topicReplica : costs.queueReplica;
+  if (queueMode(topic) === null) return costs.topicReplica;
+  return costs.queueReplica + subscriptionsOf(topic).byGroup.size * costs.subscriptionReplica;
 }
 
-export function idleReplicaCost(topic: Pick<Topic, 'configs'>): number {
+export function idleReplicaCost(topic: Charged): number {
   const { costs } = STATE_KINDS.replicas;
-  return queueMode(topic) === null ? costs.idleTopicReplica : costs.idleQueueReplica;
+  if (queueMode(topic) === null) return costs.idleTopicReplica;
+  return costs.idleQueueReplica + subscriptionsOf(topic).byGroup.size * costs.idleSubscriptionReplica;
+}
+
+/** What every node pays for a topic's configs and subscriptions. */
+export function topicDetailsCost(topic: Charged): number {
+  const { subscription, character } = STATE_KINDS.replicas.costs;
+  let bytes = longCharacters(topic.configs) * character;
+  for (const [group, { configs }] of subscriptionsOf(topic).byGroup)
+    bytes += subscription + (group.length + longCharacters(configs)) * character;
+  return bytes;
 }
 
 /** The nodes that have a replica, or will get one from a running move. */
@@ -59,7 +73,7 @@ export class ReplicaCharges {
 
   count(topic: Topic, sign: 1 | -1, costOf = replicaCost): void {
     const bytes = sign * costOf(topic);
-    this.metadata += sign * metadataCost(1, topic.partitions.length);
+    this.metadata += sign * (metadataCost(1, topic.partitions.length) + topicDetailsCost(topic));
     for (const partition of topic.partitions) this.addReplicas(chargedNodes(partition), bytes);
   }
 

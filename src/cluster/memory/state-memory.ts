@@ -1,5 +1,5 @@
 /** One node's state memory: its limits, and the usage that the node's parts report for metrics and warnings. */
-import { kindLimit } from './kinds.ts';
+import { kindLimit, STATE_KINDS } from './kinds.ts';
 import type { StateKind } from './kinds.ts';
 
 /** Operators are warned from this share of a limit. */
@@ -41,6 +41,13 @@ export class StateMemory {
   /** A kind has one source. */
   report(kind: StateKind, source: UsageSource): void {
     this.#sources.set(kind, source);
+  }
+
+  /** What all kinds are charged in the heap. */
+  heapBytes(): number {
+    let bytes = 0;
+    for (const [kind, source] of this.#sources) if (!('isOffHeap' in STATE_KINDS[kind])) bytes += source.bytes();
+    return bytes;
   }
 
   usage(): readonly KindUsage[] {

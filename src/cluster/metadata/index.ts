@@ -190,6 +190,7 @@ export {
   subscriptionConfigs,
   SUBSCRIPTIONS_PER_TOPIC_MAX,
   subscriptionsOf,
+  withSubscription,
 } from './subscriptions.ts';
 export type { SubscriptionStart, TopicSubscription } from './image.ts';
 export {

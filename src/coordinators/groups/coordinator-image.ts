@@ -76,6 +76,16 @@ export class CoordinatorImage implements LogImage<RecordName> {
     return this.#chargedBytes + this.pending.chargedBytes;
   }
 
+  /** There are at least this many groups. */
+  get groupsMin(): number {
+    return Math.max(this.#offsets.size, this.#groups.size);
+  }
+
+  clear(): void {
+    for (const each of [this.#offsets, this.pending, this.#groups, this.#others, this.#unreadable]) each.clear();
+    this.#liveBytes = this.#chargedBytes = 0;
+  }
+
   /** Takes in the next record of the log; keeps no view of its bytes. Returns why it was not understood, or null. */
   apply(record: KeyValueRecord, { base: at, transaction }: RecordPlace = NOWHERE): string | null {
     const decoded = decodeRecord(this.#codec, record);

@@ -89,6 +89,12 @@ export class CoordinatorPartition {
       clock,
       sink: options.sink,
       subject: 'groups',
+      memory: options.memory,
+      chargedBytes: () => this.chargedBytes,
+      onDropped: () => {
+        this.image.clear();
+        this.writer.rewrite.forgetRead();
+      },
       onRun: (run) => this.#replay(run),
       onActive: () => this.#activate(),
       onClosed: () => this.#end(),
@@ -117,8 +123,13 @@ export class CoordinatorPartition {
     return this.#groups.size + this.consumers.size + this.shares.size;
   }
 
+  get isWithheld(): boolean {
+    return this.#term.isWithheld;
+  }
+
   get chargedBytes(): number {
-    return this.groupCount * GROUP_COST + this.image.chargedBytes;
+    // The groups are built from the image when all of it has been read.
+    return Math.max(this.groupCount, this.image.groupsMin) * GROUP_COST + this.image.chargedBytes;
   }
 
   /** Begins to read the log; until it is done every request is refused with 14. */

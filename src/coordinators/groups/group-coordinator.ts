@@ -12,7 +12,7 @@
 import type { Random, Term } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { CoordinatorMemory, InternalTopic, LedPartitions } from '../log/index.ts';
-import type { LogMarker, PartitionLog } from '../log/index.ts';
+import type { Heap, LogMarker, PartitionLog } from '../log/index.ts';
 import { describeNames } from '../../cluster/memory/index.ts';
 import { lastLossTerm } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
@@ -21,6 +21,7 @@ import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { NamedOffset } from './coordinator-image.ts';
 import { CoordinatorPartition } from './coordinator-partition.ts';
+import { MemberMemory } from './member-memory.ts';
 import { suggestsRocketMq } from './offsets/offset-expiry.ts';
 import type { AskTermStarts } from './offsets/offset-lowering.ts';
 import { RebalanceHistory } from './rebalance-history.ts';
@@ -51,6 +52,7 @@ export interface GroupCoordinatorOptions {
   readonly rpc: RpcClient;
   readonly askTermStarts: AskTermStarts;
   readonly servesRocketMq?: boolean;
+  readonly heap?: Heap;
 }
 
 export type VerifyOffsets = (request: {
@@ -91,6 +93,7 @@ export class GroupCoordinator {
   readonly options: GroupCoordinatorOptions;
   readonly topic: InternalTopic;
   readonly memory: CoordinatorMemory;
+  readonly members: MemberMemory;
   readonly rebalances = new RebalanceHistory();
   readonly #codec = new WireCodec();
   readonly #led = new LedPartitions((log) => this.#make(log));
@@ -110,8 +113,10 @@ export class GroupCoordinator {
       image,
       clock,
       sink,
+      heap: options.heap,
       led: () => this.partitions(),
     });
+    this.members = new MemberMemory(this.memory, clock, () => this.partitions());
   }
 
   /** For a warning about memory. */

@@ -9,7 +9,7 @@ import type { RestoreGroupRequest } from '../../kafka-wire/index.ts';
 import { inBatches, recordBytes } from '../log/index.ts';
 import { offsetRecord } from './coordinator-record.ts';
 import type { GroupCoordinator } from './group-coordinator.ts';
-import { failure, findOrReserveShareGroup } from './share/share-lookup.ts';
+import { failure, findOrReserveShareGroup, refuseNewStates } from './share/share-lookup.ts';
 import type { Failure } from './share/share-lookup.ts';
 import type { PartitionKey, ShareRecord } from './share/share-record.ts';
 import { UNCLAIMED } from './share/share-state.ts';
@@ -53,6 +53,8 @@ async function restoreShares(coordinator: GroupCoordinator, request: RestoreGrou
   const { groupId } = request;
   const found = findOrReserveShareGroup(coordinator, groupId, 'existing');
   if ('errorCode' in found) return found;
+  const full = refuseNewStates(found, groupId, request.shares);
+  if (full !== null) return full;
   const { shares } = found.partition;
   const states = request.shares.map(({ topicId, partition, end, unfinished }): ShareRecord => {
     const value = { incarnation: UNCLAIMED, leaderTerm: 0, sequence: 0, progress: { end, unfinished, terms: [] } };

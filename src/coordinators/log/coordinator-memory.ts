@@ -7,11 +7,19 @@
  */
 import type { NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { clusterLimit, nodeLimit, noMemoryFor } from '../../cluster/memory/index.ts';
-import type { StateKind } from '../../cluster/memory/index.ts';
+import { clusterLimit, heapCapacity, nodeLimit, noMemoryFor } from '../../cluster/memory/index.ts';
+import type { StateKind, StateMemory } from '../../cluster/memory/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
-import type { LogSink } from '../../platform/ports/index.ts';
+import type { Host, LogSink } from '../../platform/ports/index.ts';
+
+/** With less of the old space in use, garbage included, the heap has room whatever is charged. */
+const CROWDED_SHARE = 0.7;
+
+export interface Heap {
+  readonly state: StateMemory;
+  readonly host: Pick<Host, 'oldSpaceBytes' | 'heapUsedBytes'>;
+}
 
 export interface CoordinatorMemoryOptions {
   readonly kind: StateKind;
@@ -19,7 +27,12 @@ export interface CoordinatorMemoryOptions {
   /** The part of the limit that only existing ids may grow into. */
   readonly reserve: number;
   readonly image: () => MetadataImage;
-  readonly led: () => readonly { readonly partition: number; readonly chargedBytes: number }[];
+  readonly led: () => readonly {
+    readonly partition: number;
+    readonly chargedBytes: number;
+    readonly isWithheld: boolean;
+  }[];
+  readonly heap?: Heap | undefined;
   readonly clock: Clock;
   readonly sink: LogSink;
 }
@@ -40,7 +53,7 @@ export class CoordinatorMemory {
 
   /** Where new ids are refused. */
   limit(): number {
-    return Math.floor(this.#pooled() * (1 - this.#options.reserve));
+    return Math.floor(this.pooled() * (1 - this.#options.reserve));
   }
 
   get refusal(): string {
@@ -49,13 +62,36 @@ export class CoordinatorMemory {
 
   /** Whether the state of `id` may grow by `bytes`. Logs a refusal, because most responses have no room for a message. */
   admits(id: string, bytes: number, age: 'new' | 'existing'): boolean {
-    const limit = age === 'new' ? this.limit() : this.#pooled();
-    if (limit === Infinity || this.bytes() + bytes <= limit) return true;
+    const limit = age === 'new' ? this.limit() : this.pooled();
+    return limit === Infinity || this.bytes() + bytes <= limit || this.reject(id);
+  }
+
+  reject(id: string): false {
     this.#log.log('warn', 'coordinator request rejected', { id, reason: this.refusal });
     return false;
   }
 
-  #pooled(): number {
+  /** The partitions that are led here, but not loaded for lack of heap. */
+  withheld(): readonly number[] {
+    return this.#options.led().flatMap(({ partition, isWithheld }) => (isWithheld ? partition : []));
+  }
+
+  /** Whether the heap can take `bytes` more, by what is charged. The kind's own share always fits. */
+  fitsHeap(bytes: number): boolean {
+    const { heap, kind } = this.#options;
+    if (heap === undefined || this.bytes() + bytes <= heap.state.limit(kind)) return true;
+    return heap.state.heapBytes() + bytes <= heapCapacity(heap.host.oldSpaceBytes?.());
+  }
+
+  /** Whether a load must stop. Charges can be twice the truth, so the real heap has to agree. */
+  isHeapExhausted(): boolean {
+    const host = this.#options.heap?.host;
+    const isCrowded = (host?.heapUsedBytes?.() ?? Infinity) > (host?.oldSpaceBytes?.() ?? Infinity) * CROWDED_SHARE;
+    return isCrowded && !this.fitsHeap(0);
+  }
+
+  /** Where existing ids are refused. */
+  pooled(): number {
     const { kind, topic, led } = this.#options;
     const [image, partitions] = [this.#options.image(), led()];
     if (partitions.length === 0) return clusterLimit(image, kind);

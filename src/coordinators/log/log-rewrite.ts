@@ -60,6 +60,11 @@ export class LogRewrite<Name> {
     this.#logBytes += bytes;
   }
 
+  /** The log will be read again from its start. */
+  forgetRead(): void {
+    this.#logBytes = 0;
+  }
+
   /** These records were appended as one batch. */
   noteAppended(records: readonly KeyValueRecord[]): void {
     this.#logBytes += BATCH_OVERHEAD_BYTES;

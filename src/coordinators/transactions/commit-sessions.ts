@@ -55,6 +55,12 @@ export class CommitSessions {
     return this.#liveBytes;
   }
 
+  clear(): void {
+    this.#entries.clear();
+    this.#fences.clear();
+    this.#liveBytes = 0;
+  }
+
   names(): string[] {
     return [...this.#entries.keys(), ...this.#fences.keys()];
   }

@@ -12,7 +12,7 @@
 import type { Term } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { CoordinatorMemory, InternalTopic, LedPartitions } from '../log/index.ts';
-import type { PartitionLog } from '../log/index.ts';
+import type { Heap, PartitionLog } from '../log/index.ts';
 import { describeNames } from '../../cluster/memory/index.ts';
 import { gapsOf } from '../../cluster/metadata/index.ts';
 import type { Gap, MetadataImage } from '../../cluster/metadata/index.ts';
@@ -36,6 +36,7 @@ export interface TransactionCoordinatorOptions {
   /** Have {@link TRANSACTIONS_TOPIC} made; called for every request that misses it, so it must remember that it is at it. */
   readonly ensureTopic: () => void;
   readonly markers: MarkerPort;
+  readonly heap?: Heap;
   /** A producer id that nobody has; null when there is none in time. */
   readonly freshProducerId: () => Promise<number | null>;
 }
@@ -64,6 +65,7 @@ export class TransactionCoordinator {
       image,
       clock,
       sink,
+      heap: options.heap,
       led: () => this.partitions(),
     });
   }

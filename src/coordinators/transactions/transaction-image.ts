@@ -67,6 +67,11 @@ export class TransactionImage implements LogImage<TransactionName> {
     return this.#entries.size;
   }
 
+  clear(): void {
+    for (const each of [this.sessions, this.#entries, this.#others, this.#outdated]) each.clear();
+    this.#liveBytes = 0;
+  }
+
   ids(): Iterable<string> {
     return this.#entries.keys();
   }

@@ -94,6 +94,12 @@ export class TransactionPartition {
       clock,
       sink,
       subject: 'transactions',
+      memory: options.memory,
+      chargedBytes: () => this.chargedBytes,
+      onDropped: () => {
+        this.image.clear();
+        this.#writer.rewrite.forgetRead();
+      },
       onRun: (run) => {
         this.#writer.rewrite.noteRead(run.bytes);
         for (const record of run.records) this.#noteUnreadable(this.image.apply(record, run));
@@ -116,6 +122,10 @@ export class TransactionPartition {
 
   get partition(): number {
     return this.options.log.partition;
+  }
+
+  get isWithheld(): boolean {
+    return this.#term.isWithheld;
   }
 
   get chargedBytes(): number {

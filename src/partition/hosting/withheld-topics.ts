@@ -3,13 +3,10 @@
  * hosted stays so. See docs/internals/state-memory.md.
  */
 import type { NodeId } from '../../../raft/index.ts';
-import { idleReplicaCost, ReplicaCharges } from '../../cluster/memory/index.ts';
+import { heapCapacity, idleReplicaCost, ReplicaCharges } from '../../cluster/memory/index.ts';
 import type { MetadataImage, Partition, Topic, TopicChange } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 
-/** Above this share of the old space, V8 does little but collect garbage. */
-const USABLE_SHARE = 0.9;
-const EMPTY_NODE_BYTES = 20 << 20;
 /** A node that must withhold replicas keeps only this much of the maximum, so that it has room to work. */
 const KEPT_SHARE = 0.7;
 
@@ -30,7 +27,7 @@ export class WithheldTopics {
     isHosted: (record: Partition) => boolean,
   ) {
     this.#self = self;
-    this.#bytesMax = (oldSpaceBytes ?? Infinity) * USABLE_SHARE - EMPTY_NODE_BYTES;
+    this.#bytesMax = heapCapacity(oldSpaceBytes);
     this.#sink = sink;
     this.#isHosted = isHosted;
   }

@@ -2,14 +2,13 @@
  * Keeps the producers of all replicas on a node within its memory limit. No producer is refused: the partitions that hold most
  * forget their least recent ones. See docs/internals/state-memory.md.
  */
-import { memoryRemedy, STATE_KINDS } from '../../cluster/memory/index.ts';
+import { levelWithin, memoryRemedy, STATE_KINDS } from '../../cluster/memory/index.ts';
 import type { UsageSource } from '../../cluster/memory/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 
 const COST = STATE_KINDS.producers.costs.producer;
 /** The part of the limit that one sweep frees, so that sweeps are rare. */
 const SWEPT = 0.05;
-const WARN_EVERY_MS = 60_000;
 
 export interface ProducerHolder {
   readonly topic: string;
@@ -20,16 +19,14 @@ export interface ProducerHolder {
 
 export class ProducerMemory implements UsageSource {
   readonly #producersMax: number;
-  readonly #now: () => number;
   readonly #sink: Pick<LogSink, 'log'>;
   readonly #holders = new Set<ProducerHolder>();
   /** Producers that can be added before the next sweep. Those that expire are only noticed by a sweep. */
   #room: number;
-  #warnedAt = -Infinity;
 
-  constructor(limitBytes: number, now: () => number, sink: Pick<LogSink, 'log'>) {
+  /** `sink` must limit its rate. */
+  constructor(limitBytes: number, sink: Pick<LogSink, 'log'>) {
     this.#room = this.#producersMax = Math.floor(limitBytes / COST);
-    this.#now = now;
     this.#sink = sink;
   }
 
@@ -68,23 +65,11 @@ export class ProducerMemory implements UsageSource {
     for (const holder of this.#holders) if (holder.size() > level) recent += holder.shrinkTo(level);
     // Open transactions can keep the count above the limit.
     this.#room = Math.max(this.#producersMax - this.#count(), swept);
-    if (recent === 0 || this.#now() - this.#warnedAt < WARN_EVERY_MS) return;
-    this.#warnedAt = this.#now();
+    if (recent === 0) return;
     this.#sink.log('warn', 'no memory for more producers; forgot recent ones, whose retries may be stored twice', {
       forgotten: recent,
       held: this.describe(),
       remedy: memoryRemedy('producers'),
     });
   }
-}
-
-/** The highest cap on each size that keeps their sum within `total`; at least 1. */
-function levelWithin(sizes: readonly number[], total: number): number {
-  let left = total;
-  for (const [index, size] of sizes.toSorted((a, b) => a - b).entries()) {
-    const level = Math.floor(left / (sizes.length - index));
-    if (size > level) return Math.max(level, 1);
-    left -= size;
-  }
-  return Infinity;
 }

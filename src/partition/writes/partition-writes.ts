@@ -34,6 +34,7 @@ import type { QueueHooks } from '../queue-hooks.ts';
 import { RefusedBatches } from './refused-batches.ts';
 import { findOriginal } from './repeated-batch.ts';
 import type { Original, RunSteps } from './repeated-batch.ts';
+import type { AbortMemory } from '../transactions/abort-memory.ts';
 import { TransactionGate } from '../transactions/transaction-gate.ts';
 import type { HeldWrite } from '../transactions/transaction-gate.ts';
 import type { MarkerOutcome, TransactionMarker } from '../transactions/transaction-marker.ts';
@@ -65,6 +66,7 @@ interface WritesHooks {
   readonly pendingStepMs?: () => number | undefined;
   readonly mayTakeMore: () => boolean;
   readonly runSteps?: RunSteps;
+  readonly abortMemory?: AbortMemory;
 }
 
 type Done = (outcome: ProduceOutcome) => void;
@@ -210,6 +212,7 @@ export class PartitionWrites {
     if (this.#comparing.holds(producer.producerId)) return this.#comparing.hold(producer.producerId, this.#held(write));
     if (this.#refusedBySequence(write, producer)) return;
     const begins = producer.transactional && !this.#partition.producers.state.isOpen(producer);
+    if (begins && this.#refusedForMemory(write, producer)) return;
     if (begins && write.verify !== null) return this.#verify(write, producer, write.verify);
     this.#propose(write);
   }
@@ -274,6 +277,15 @@ export class PartitionWrites {
       else done(this.#refused.note(producer, { kind: 'storage', reason: String(result.reason) }));
       for (const held of waiting) held.resume();
     });
+  }
+
+  /** The ids of queue transactions are shared by all clients, so their aborts say nothing about this one. */
+  #refusedForMemory({ origin, done }: Write, { producerId }: SequencedBatch): boolean {
+    if (origin.internal || origin.isQueueCommit === true) return false;
+    const refusal =
+      this.#hooks.abortMemory?.refuse(this.#partition.producers.state.aborted.entries, producerId) ?? null;
+    if (refusal !== null) done(refusal);
+    return refusal !== null;
   }
 
   #verify(write: Write, producer: SequencedBatch, verify: VerifyTransaction): void {

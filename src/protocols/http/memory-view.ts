@@ -1,5 +1,6 @@
 /** The node's heap and state memory, for the metrics, the status and `doctor`. */
 import { mebibytes, memoryRemedy, STATE_KINDS } from '../../cluster/memory/index.ts';
+import { WITHHELD_STATE_REMEDY } from '../../coordinators/index.ts';
 import { WITHHELD_REMEDY } from '../../partition/index.ts';
 import { gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
@@ -21,18 +22,30 @@ export function memoryWarnings({ memory, options }: ObservedNode): readonly Memo
   });
 }
 
-/** Empty unless the node has more replicas than its heap can hold. */
-export function withheldReplicas({ hosting, options }: ObservedNode): readonly MemoryWarning[] {
-  const topics = hosting.withheld.replicas();
-  if (topics.size === 0) return [];
-  const names = [...topics.keys()].slice(0, NAMES_SHOWN).join(', ');
-  const more = topics.size > NAMES_SHOWN ? ` and ${topics.size - NAMES_SHOWN} more` : '';
-  const message = `the heap of node ${options.config.node} is too small for its replicas of ${names}${more}, which stay offline`;
-  return [{ message, fix: WITHHELD_REMEDY }];
+function shown(names: readonly (string | number)[]): string {
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
+  return names.slice(0, NAMES_SHOWN).join(', ') + more;
+}
+
+/** Empty unless the node has more state than its heap can hold. */
+export function withheldState({ hosting, coordinators, options }: ObservedNode): readonly MemoryWarning[] {
+  const kinds = [
+    ['its replicas of', [...hosting.withheld.replicas().keys()], WITHHELD_REMEDY],
+    ['the groups of coordinator partitions', coordinators.groups.memory.withheld(), WITHHELD_STATE_REMEDY],
+    [
+      'the transactional ids of coordinator partitions',
+      coordinators.transactions.memory.withheld(),
+      WITHHELD_STATE_REMEDY,
+    ],
+  ] as const;
+  return kinds.flatMap(([what, names, fix]) => {
+    const message = `the heap of node ${options.config.node} is too small for ${what} ${shown(names)}, which stay offline`;
+    return names.length === 0 ? [] : { message, fix };
+  });
 }
 
 export function memoryWarningLines(node: ObservedNode): string[] {
-  return [...withheldReplicas(node), ...memoryWarnings(node)].map(({ message, fix }) => `${message}; ${fix}`);
+  return [...withheldState(node), ...memoryWarnings(node)].map(({ message, fix }) => `${message}; ${fix}`);
 }
 
 export function memoryMetrics({ memory, options }: ObservedNode): readonly MetricSample[] {

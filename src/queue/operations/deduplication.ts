@@ -1,4 +1,5 @@
 /** The calls of deduplication between the leaders of a topic's partitions, and clients' questions about their messages. */
+import { memoryRemedy, SharedLimit, STATE_KINDS } from '../../cluster/memory/index.ts';
 import { integerOf, queueMode, topicConfig } from '../../cluster/metadata/index.ts';
 import { DEFAULT_DEDUPE_WINDOW_MS, HEADER_LIMITS } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
@@ -29,6 +30,21 @@ const VERDICT_WAIT_MS = 5000;
 const WARN_EVERY_MS = 60_000;
 const HOLDS_ID: readonly string[] = ['delayed', 'ready', 'acquired', 'buried', 'waiting'];
 
+function sharedMemory({ memory, clock, engine }: OperationContext): SharedLimit {
+  const { label: noun, costs } = STATE_KINDS.deduplication;
+  const holders = () =>
+    engine.leaders().map(({ partition, dedupe }) => ({ topic: partition.id.topic, size: dedupe?.idCount ?? 0 }));
+  const shared = new SharedLimit({
+    limitBytes: memory.limit('deduplication'),
+    entryBytes: costs.id,
+    noun,
+    clock,
+    holders,
+  });
+  memory.report('deduplication', shared);
+  return shared;
+}
+
 export class Deduplication {
   readonly #context: OperationContext;
   readonly #claim: LeaderCall<IdRows, Duplicates>;
@@ -37,10 +53,12 @@ export class Deduplication {
   readonly #findJob: LeaderCall<string, { readonly job: JobPlace | null }>;
   readonly #isUsed: LeaderCall<string, boolean>;
   readonly #probe: LeaderCall<readonly JobPlace[], readonly JobStage[]>;
+  readonly #memory: SharedLimit;
   #warnAt = -Infinity;
 
   constructor(context: OperationContext) {
     this.#context = context;
+    this.#memory = sharedMemory(context);
     this.#claim = this.#define('dedupe-claim', (dedupe, rows) => dedupe.claim(rows));
     this.#replace = this.#define('dedupe-replace', (dedupe, offsets) => dedupe.replace(offsets));
     this.#findJob = this.#define('job-find', (dedupe, jobId) => dedupe.findJob(Buffer.from(jobId)));
@@ -105,6 +123,7 @@ export class Deduplication {
 
   #linkOf({ id: { topicId, topic: name } }: Partition): DedupeLink {
     const { image, clock, log } = this.#context;
+    const idsMax = (): number => Math.min(IDS_MAX, this.#memory.level());
     return {
       windowMs: () => {
         const topic = image().topicsById.get(topicId);
@@ -120,10 +139,15 @@ export class Deduplication {
         const result = await this.#probe({ topicId, partition }, jobs);
         return result.kind === 'ok' ? result.value : null;
       },
+      idsMax,
       onEvicted: () => {
         if (clock.now() < this.#warnAt) return;
         this.#warnAt = clock.now() + WARN_EVERY_MS;
-        log.log('warn', 'too many deduplication ids; the oldest are forgotten early', { topic: name, limit: IDS_MAX });
+        log.log('warn', 'too many deduplication ids; the oldest are forgotten early', {
+          topic: name,
+          limit: idsMax(),
+          remedy: memoryRemedy('deduplication'),
+        });
       },
     };
   }

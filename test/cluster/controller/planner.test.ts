@@ -257,3 +257,16 @@ it('repairs 25 nodes and 5,000 partitions in slices that each look at a part of 
   } while (!slice.done);
   expect(slice.value.steps).toHaveLength(600);
 });
+
+it('gives replicas only to nodes that have the memory for them', () => {
+  const memory = (repairBytes, spareBytes) => ({ memory: { repairBytes, spareBytes } });
+  const partitions = topic('a', Array(8).fill(0), [1, 2]).map((each) => ({ ...each, memoryBytes: 10 }));
+  const received = ({ steps }, id) => steps.filter(({ target }) => target.includes(id)).length;
+  const repair = plan([node(1), node(2, { liveness: 'dead' }), node(3, memory(10, 0)), node(4)], partitions, {
+    goals: ['copies'],
+  });
+  expect([received(repair, 3), received(repair, 4)]).toEqual([1, 7]);
+  const balance = plan([node(1), node(2), node(3, memory(100, 0)), node(4, memory(100, 100))], partitions, BALANCE);
+  expect(received(balance, 3)).toBe(0);
+  expect(received(balance, 4)).toBeGreaterThan(0);
+});

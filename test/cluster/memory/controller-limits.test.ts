@@ -204,3 +204,48 @@ it('limits the schemas, and deletes from a registry that is too large', () => {
   expect(run({ kind: 'configure', subject: 's0', settings: { compatibility: null }, force: false })).toBe('done');
   expect(scene.image.schemas.bytes).toBeLessThan(bytes);
 });
+
+const alter = (scene, resource, key, value) => {
+  const changes = [{ key, operation: value === null ? 'delete' : 'set', value }];
+  const resources = [{ resource, replaceAll: false, changes }];
+  return outcome(scene.run({ kind: 'alter-configs', resources, validateOnly: false })[0]);
+};
+
+it('limits the groups that have configs, and still changes and deletes them', () => {
+  const scene = small();
+  const set = (groupId, key, value) => alter(scene, { kind: 'group', groupId }, key, value);
+  fill((index) => set(`g${index}`, 'queue.lock.ms', '1000'));
+  resize(scene, 1, 4 * MIB);
+  expect(set('more', 'queue.lock.ms', '1000')).toMatch(/^no memory for more group configs/);
+  expect(set('g0', 'queue.dead.letter.topic', 'x'.repeat(200))).toMatch(/^no memory for more group configs/);
+  expect([set('g0', 'queue.delivery.limit', '3'), set('g1', 'queue.lock.ms', null)]).toEqual(['done', 'done']);
+});
+
+it('charges long topic configs, and still shortens a retention', () => {
+  const scene = small();
+  const [key, value] = [
+    'leader.replication.throttled.replicas',
+    Array.from({ length: 4000 }, (_, at) => `${at}:1`).join(),
+  ];
+  const [plain, long] = [small(), [{ key, value }]];
+  const count = fill((index) => create(scene, `t${index}`, { configs: long }));
+  expect(count).toBeLessThan(fill((index) => create(plain, `t${index}`)) / 2);
+  expect(alter(plain, { kind: 'topic', name: 't0' }, key, value)).toMatch(NO_MEMORY);
+  resize(scene, 1, 4 * MIB);
+  const set = (...change) => alter(scene, { kind: 'topic', name: 't0' }, ...change);
+  expect([set('retention.ms', '1000'), set(key, null)]).toEqual(['done', 'done']);
+  expect(set('queue.mode', 'queue')).toMatch(/fixed when the topic is created/);
+});
+
+it('charges a subscription for each replica, and still changes and removes one', () => {
+  const scene = small();
+  create(scene, 'news', { partitions: 8, configs: [{ key: 'queue.mode', value: 'subscriptions' }] });
+  const run = (group, change) =>
+    scene.run({ kind: 'change-subscription', topicId: scene.find('news').id, group, change }).message ?? 'done';
+  const subscribe = (group, configs = []) => run(group, { start: 'earliest', configs });
+  expect(fill((index) => subscribe(`g${index}`))).toBeLessThan(100);
+  expect(subscribe('more')).toMatch(NO_MEMORY);
+  expect([subscribe('g0', [{ key: 'queue.lock.ms', value: '1000' }]), run('g1', null), subscribe('more')]).toEqual(
+    Array(3).fill('done'),
+  );
+});

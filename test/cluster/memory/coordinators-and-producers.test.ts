@@ -2,22 +2,26 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { RawLink } from '../../../chaos/workload/raw-link.ts';
-import { AdminClient } from '../../../src/client/index.ts';
+import { AdminClient, GroupAdmin } from '../../../src/client/index.ts';
+import { STATE_KINDS } from '../../../src/cluster/memory/index.ts';
 import { coordinatorPartition, errorCode, WireCodec, ZERO_UUID } from '../../../src/kafka-wire/index.ts';
+import { limitTo } from './small-limit.ts';
+import { serveApi } from '../../rigs/http-api-rig.ts';
+import { TransactionalClient } from '../../rigs/transactional-client.ts';
 import { batch, produceBody, send, times } from '../../security/raw-clients.ts';
 
 const PARTITIONS = 12;
 const NO_MEMORY = errorCode('INVALID_COMMIT_OFFSET_SIZE');
 const NOT_AVAILABLE = errorCode('COORDINATOR_NOT_AVAILABLE');
 
-/** Each node has 8 MiB of state memory. */
-async function open() {
+/** By default each node has 8 MiB of state memory. */
+async function open({ nodes = 3, oldSpaceBytes = 40 << 20 } = {}) {
   const settings = [`offsets.topic.num.partitions=${PARTITIONS}`, `transaction.state.log.num.partitions=${PARTITIONS}`];
-  const cluster = new SimCluster({ seed: 1, nodes: 3, settings });
-  for (const node of cluster.numbers()) cluster.machine(node).oldSpaceBytes = 40 << 20;
+  const cluster = new SimCluster({ seed: 1, nodes, settings });
+  for (const node of cluster.numbers()) cluster.machine(node).oldSpaceBytes = oldSpaceBytes ?? undefined;
   await cluster.startAll();
   const admin = new AdminClient(cluster.client('admin'));
-  await cluster.wait(admin.createTopic({ name: 't', partitions: 20, replicationFactor: 3, configs: {} }));
+  await cluster.wait(admin.createTopic({ name: 't', partitions: 20, replicationFactor: nodes, configs: {} }));
   const [ports, codec] = [cluster.clientPorts(), new WireCodec()];
   const links = await cluster.wait(
     Promise.all(
@@ -177,4 +181,105 @@ it('forgets leaked producers on every replica, and keeps those of a quiet partit
   await cluster.run(5000);
   expect(usage('producers')).toHaveLength(3);
   expectFull();
+});
+
+it('refuses the members and share partitions of a large group, but not those of a small one', async () => {
+  const { cluster, ask, commit, usage } = await open();
+  const names = times(100, (index) => `${index}`.padEnd(200, 'x'));
+  const consumer = (groupId, memberId, subscribedTopicNames) =>
+    ask(groupId, 'consumerGroupHeartbeat', 1, {
+      groupId,
+      memberId,
+      memberEpoch: 0,
+      subscribedTopicNames,
+      rebalanceTimeoutMs: 1000,
+      topicPartitions: [],
+    });
+  const share = (groupId, memberId, subscribedTopicNames) =>
+    ask(groupId, 'shareGroupHeartbeat', 1, { groupId, memberId, memberEpoch: 0, subscribedTopicNames });
+  const beside = (prefix, id) =>
+    times(200, (index) => `${prefix}${index}`).find(
+      (each) => coordinatorPartition(each, PARTITIONS) === coordinatorPartition(id, PARTITIONS),
+    );
+  const [classic, shared, idle, app] = ['c', 's', 'i', 'app'].map((prefix) => beside(prefix, 'leak'));
+  for (const id of [classic, app]) await commit(id, [0]);
+  await share(shared, 'first', ['t']);
+  const reset = async (count) => {
+    const topics = [
+      { topicName: 't', partitions: times(count, (partitionIndex) => ({ partitionIndex, startOffset: 0 })) },
+    ];
+    return (await ask(idle, 'alterShareGroupOffsets', 0, { groupId: idle, topics })).errorCode;
+  };
+  expect(await reset(1)).toBe(0);
+  const beats = [];
+  for (let index = 0; index < 10; index += 1) beats.push(await consumer('leak', `m${index}`, names));
+  expect([beats[0].errorCode, beats[9].errorMessage]).toEqual([0, expect.stringMatching(/^no memory for more groups/)]);
+  for (const { bytes } of usage('groups'))
+    expect(bytes).toBeLessThanOrEqual(cluster.nodes()[0].node.memory.limit('groups') / 3);
+
+  const large = { ...joinBody(classic), protocols: [{ name: 'p', metadata: Buffer.alloc(20_000) }] };
+  expect((await ask(classic, 'joinGroup', 3, large)).errorCode).toBe(NOT_AVAILABLE);
+  expect((await share(shared, 'second', names)).errorCode).toBe(NOT_AVAILABLE);
+  const { memberId, generationId } = await ask(classic, 'joinGroup', 3, joinBody(classic));
+  const sync = async (bytes) =>
+    (
+      await ask(classic, 'syncGroup', 3, {
+        groupId: classic,
+        memberId,
+        generationId,
+        assignments: [{ memberId, assignment: Buffer.alloc(bytes) }],
+      })
+    ).errorCode;
+  expect([await sync(20_000), await sync(100)]).toEqual([NOT_AVAILABLE, 0]);
+
+  for (let index = 0; index < 20; index += 1) await commit(app, [index], 'x'.repeat(4000));
+  expect([await reset(20), await reset(1)]).toEqual([NOT_AVAILABLE, 0]);
+  expect([(await consumer('leak', 'm0', names)).errorCode, (await consumer(app, 'new', ['t'])).errorCode]).toEqual([
+    0, 0,
+  ]);
+});
+
+it('leaves the groups offline that would exhaust the heap, and loads them after a deletion', async () => {
+  const { cluster, commit } = await open({ nodes: 1, oldSpaceBytes: null });
+  const ids = times(36, (index) => `leak-${index}`);
+  const all = times(20, (index) => index);
+  for (const id of ids) await commit(id, all, 'x'.repeat(4000));
+  await cluster.wait(cluster.stop(1));
+  cluster.machine(1).oldSpaceBytes = (25 << 20) / 0.9;
+  await cluster.wait(cluster.start(1));
+  await cluster.untilReady();
+  await cluster.run(20_000);
+  const client = new GroupAdmin(cluster.client('operator'));
+  const warnings = async () => (await serveApi(cluster).ok('GET /cluster')).nodes[0].live.memoryWarnings.join();
+  expect(await warnings()).toMatch(/the heap of node 1 is too small for the groups of coordinator partitions \d/);
+  expect(cluster.node(1).node.memory.heapBytes()).toBeLessThan(5.1 * 2 ** 20);
+  const loaded = (await cluster.wait(client.list())).map(({ group }) => group);
+  const offline = ids.filter((id) => !loaded.includes(id));
+  expect(Math.min(loaded.length, offline.length)).toBeGreaterThan(5);
+  for (const id of loaded) await cluster.wait(client.delete(id));
+  await cluster.run(20_000);
+  expect(await warnings()).not.toMatch(/too small/);
+  for (const id of offline) expect(await cluster.wait(client.offsets(id))).toHaveLength(20);
+});
+
+it('refuses a producer that keeps aborting, and serves one that commits', async () => {
+  limitTo('aborts', 50 * STATE_KINDS.aborts.costs.abort);
+  const { cluster, usage } = await open({ nodes: 1 });
+  const [leak, app] = ['leak', 'app'].map((id) => new TransactionalClient(cluster, id, id, 2));
+  async function transact(client, commits) {
+    const error = await cluster.wait(client.write('t', 0, ['x']));
+    await cluster.wait(client.end(commits));
+    return error;
+  }
+  await cluster.wait(Promise.all([leak.init(), app.init()]));
+  await transact(app, false);
+  let error = 0;
+  for (let count = 0; count < 100 && error === 0; count += 1) {
+    error = await transact(leak, false);
+    await cluster.run(500);
+  }
+  expect([error, await transact(app, true)]).toEqual([errorCode('POLICY_VIOLATION'), 0]);
+  const [{ bytes, limitBytes, grown }] = usage('aborts');
+  expect(bytes / limitBytes).toBeCloseTo(1, 1);
+  expect(grown).toMatch(/aborted transactions, \d+ of them in t$/);
 });

@@ -7,7 +7,8 @@ import { oldSpaceBytes } from '../../../src/platform/runtime/old-space.ts';
 const MIB = 2 ** 20;
 
 it('divides all of the state memory', () => {
-  expect(Object.values(STATE_KINDS).reduce((sum, { share }) => sum + share, 0)).toBeCloseTo(1);
+  const inHeap = Object.values(STATE_KINDS).filter(({ isOffHeap }) => !isOffHeap);
+  expect(inHeap.reduce((sum, { share }) => sum + share, 0)).toBeCloseTo(1);
 });
 
 it.each([
@@ -44,4 +45,10 @@ it('names what has grown from 80% of a limit', () => {
   bytes = 80;
   expect(memory.usage()[0].grown).toBe('22 ids, most named "app-*"');
   expect(describeNames(3, 'ids', ['a', 'b', 'c'])).toBe('3 ids');
+});
+
+it('remembers an id for each of five million jobs in 512 MiB', () => {
+  const host = { memoryLimitBytes: () => 512 * MIB, oldSpaceBytes: () => 224 * MIB };
+  const memory = new StateMemory(stateBytes({ settings: [] }, host));
+  expect(memory.limit('deduplication') / STATE_KINDS.deduplication.costs.id).toBeGreaterThan(5_000_000);
 });

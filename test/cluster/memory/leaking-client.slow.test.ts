@@ -1,5 +1,6 @@
 /** Clients leak topics and queues on nodes with small heaps, while nodes fail. `mutants.json` has the planted bugs. */
 import { expect, it } from 'vitest';
+import { passingCampaign } from '../../../chaos/nemesis/index.ts';
 import { Stage } from '../../../chaos/workload/index.ts';
 import { replicaCost } from '../../../src/cluster/memory/index.ts';
 import { ANONYMOUS } from '../../../src/security/index.ts';
@@ -121,3 +122,13 @@ it.each(['isr', 'quorum'])(
     await cluster.until(() => cluster.isWhole(), 30_000, 'all replicas are in sync');
   },
 );
+
+it('refuses the leaks of every protocol under faults, and serves the clients beside them', async () => {
+  const { shape } = await passingCampaign({
+    seed: 1,
+    profile: 'adapters',
+    milliseconds: 4000,
+    shape: { nodes: 3, adapters: { scenarios: ['leaks'] } },
+  });
+  expect(shape.adapters.scenarios).toEqual(['leaks']);
+});

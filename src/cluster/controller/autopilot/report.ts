@@ -77,7 +77,8 @@ const MOVES_SHOWN_MAX = 1000;
 const OBSTACLES: Readonly<Record<Obstacle['reason'], string>> = {
   'no-leader': 'has no leader; start its nodes, or see `flotilla doctor`',
   'no-machine': 'has no other stable node to go to; add a node',
-  'no-space': 'fits on no other disk within 85% and the space that queues need; free space or add a node',
+  'no-space':
+    "fits on no other disk within 85% and the space that queues need, or in no node's memory; free space or add a node",
   'too-few-live': 'has too few stable nodes',
   pinned: 'is pinned; see `flotilla partition unpin`',
   'no-move': 'has no replica that another machine could take with a gain',

@@ -1,5 +1,6 @@
 /** The facts of one round of Autopilot, and the safety rules that decide what it may plan from them. Pure. */
 import type { NodeId } from '../../../../raft/index.ts';
+import { ReplicaCharges, replicaCost, replicaLimit } from '../../memory/index.ts';
 import {
   addingReplicas,
   countMachines,
@@ -96,6 +97,11 @@ export function whyNotBalancing({ image, nodes, reports }: Situation): string | 
 /** Yields after each partition, so that the caller can end its turn. */
 export function* snapshotOf(situation: Situation): Generator<void, Snapshot, void> {
   const { image, reports, lowOnSpace, avoided } = situation;
+  const charges = new ReplicaCharges();
+  for (const topic of image.topicsById.values()) {
+    charges.count(topic, 1);
+    yield;
+  }
   const nodes = situation.nodes.map(({ node, state }): PlanNode => ({
     node,
     machine: machineOf(image, node),
@@ -105,6 +111,10 @@ export function* snapshotOf(situation: Situation): Generator<void, Snapshot, voi
     lowOnSpace: lowOnSpace.includes(node),
     isLastResort: hasOtherSettings(image, node),
     disk: reports.diskOf(node),
+    memory: {
+      repairBytes: replicaLimit(image, node, 'existing') - charges.on(node),
+      spareBytes: replicaLimit(image, node, 'growth') - charges.on(node),
+    },
   }));
   const receivers = nodesIn(situation, 'stable', 'settling').filter((node) => !isCordoned(image, node));
   const machines = countMachines(image, receivers);
@@ -148,6 +158,7 @@ function planned(
     leader: isLeftAlone(topic, partition) ? null : partition.leader,
     bytes: Math.max(0, ...partition.replicas.map((node) => reports.sizeOn(node, partition))),
     leaderRacks: preferredRacks(image, topic),
+    memoryBytes: replicaCost(topic),
     reserveBytes: reports.reserveOf(topic.id),
     wanted: isPinned(topic, index) ? replicas.length : wantedReplicas(topic, partition, replicas.length, machines),
     liveMin: replication === 'quorum' ? majorityOf(replicas) : minInsyncReplicas(image, topic, { replicas }),

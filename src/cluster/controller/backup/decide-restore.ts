@@ -145,7 +145,7 @@ function judge(image: MetadataImage, record: MetadataRecord, context: DecisionCo
   if (record.kind === 'config-set') return judgeConfig(image, record, context);
   if (record.kind === 'overrides-set') return judgeOverrides(image, record);
   if (record.kind === 'placement-set') return judgePlacement(image, record);
-  if (record.kind === 'subscription-set') return judgeSubscription(image, record);
+  if (record.kind === 'subscription-set') return judgeSubscription(image, record, context);
   if (record.kind === 'routing-changed') return judgeRoutingChange(image, record.change, context);
   if (record.kind === 'user-set' || record.kind === 'account-set') return judgeUser(image, record);
   if (record.kind === 'user-bootstrapped') return image.security.bootstrapped.includes(record.name) ? [] : [record];
@@ -210,7 +210,11 @@ function judgePlacement(image: MetadataImage, { topicId, placement }: RecordOf<'
 }
 
 /** The generation must stay, because the topic's log names it. The empty group only raises the version of the topic's list. */
-function judgeSubscription(image: MetadataImage, record: RecordOf<'subscription-set'>): Verdict | null {
+function judgeSubscription(
+  image: MetadataImage,
+  record: RecordOf<'subscription-set'>,
+  context: DecisionContext,
+): Verdict | null {
   const { topicId, group, subscription } = record;
   const topic = image.topicsById.get(topicId);
   if (subscription === null || topic?.importing?.kind !== 'restore') return null;
@@ -222,7 +226,12 @@ function judgeSubscription(image: MetadataImage, record: RecordOf<'subscription-
     start: subscription.start,
     configs: [...subscription.configs].map(([key, value]) => ({ key, value })),
   };
-  const { answer } = decideSubscription(image, { kind: 'change-subscription', topicId, group, change });
+  const { answer } = decideSubscription(
+    image,
+    { kind: 'change-subscription', topicId, group, change },
+    context,
+    'existing',
+  );
   return answer.kind === 'error' ? `${subject}: ${answer.message}` : [record];
 }
 

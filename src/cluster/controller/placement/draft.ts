@@ -100,19 +100,24 @@ export class Draft {
   workerFor(partition: Planned, machine: Machine, leads: boolean): Worker {
     const { info, holders } = partition;
     const open = machine.workers.filter(({ isOpen }) => isOpen);
-    const best = fitOn(partition, open);
-    const fitting = open.filter(({ fileSystem }) => fileSystem.fit(info) === best);
+    const roomy =
+      [false, true]
+        .map((isRepair) => open.filter((worker) => worker.hasMemoryFor(info, isRepair)))
+        .find(({ length }) => length > 0) ?? open;
+    const best = Math.max(...roomy.map(({ fileSystem }) => fileSystem.fit(info)));
+    const fitting = roomy.filter(({ fileSystem }) => fileSystem.fit(info) === best);
     return open.find((worker) => holders.includes(worker)) ?? bestWorker(fitting, info.topic, leads);
   }
 
   /** Whether one of `workers` has the space for a copy that only improves the placement. */
   hasSpareRoom({ info }: Planned, workers: readonly Worker[], isStrict = this.options.automatic): boolean {
     return workers.some(
-      ({ isOpen, fileSystem }) =>
-        isOpen &&
+      (worker) =>
+        worker.isOpen &&
+        worker.hasMemoryFor(info, false) &&
         (isStrict
-          ? fileSystem.disk !== undefined && fileSystem.fit(info) === Fit.Spare
-          : fileSystem.fit(info) > Fit.None),
+          ? worker.fileSystem.disk !== undefined && worker.fileSystem.fit(info) === Fit.Spare
+          : worker.fileSystem.fit(info) > Fit.None),
     );
   }
 
@@ -195,9 +200,10 @@ export class Draft {
         else this.heldBy(load).delete(partition);
       }
     }
-    for (const { machine, fileSystem } of copiesOf(partition)) {
-      fileSystem.incomingBytes += sign * info.bytes;
-      machine.incomingCopies += sign;
+    for (const worker of copiesOf(partition)) {
+      worker.fileSystem.incomingBytes += sign * info.bytes;
+      worker.machine.incomingCopies += sign;
+      worker.incomingMemoryBytes += sign * (info.memoryBytes ?? 0);
     }
     for (const worker of replicas) if (!target.includes(worker)) worker.fileSystem.outgoingBytes += sign * info.bytes;
   }
@@ -209,7 +215,10 @@ function copiesOf(partition: Planned, target = partition.target): readonly Worke
 
 /** The best fit of a new copy on one of these workers. */
 export function fitOn({ info }: Planned, workers: readonly Worker[]): number {
-  return workers.reduce((best, { isOpen, fileSystem }) => (isOpen ? Math.max(best, fileSystem.fit(info)) : best), 0);
+  let best = 0;
+  for (const worker of workers)
+    if (worker.isOpen && worker.hasMemoryFor(info, true)) best = Math.max(best, worker.fileSystem.fit(info));
+  return best;
 }
 
 /** The preferred leader among these replicas, as `preferredReplicas` chooses it. */

@@ -34,6 +34,8 @@ export class Worker extends Load {
   readonly info: PlanNode;
   readonly machine: Machine;
   readonly fileSystem: FileSystem;
+  /** The state memory of the copies that the plan gives it. */
+  incomingMemoryBytes = 0;
 
   constructor(info: PlanNode, machine: Machine, fileSystem: FileSystem) {
     super();
@@ -49,6 +51,12 @@ export class Worker extends Load {
   /** It may receive moves. */
   get isOpen(): boolean {
     return this.isLive && this.info.restriction === undefined;
+  }
+
+  /** Whether the controller would admit one more replica. */
+  hasMemoryFor({ memoryBytes = 0, internal }: PlanPartition, isRepair: boolean): boolean {
+    const { repairBytes = Infinity, spareBytes = Infinity } = this.info.memory ?? {};
+    return this.incomingMemoryBytes + memoryBytes <= (isRepair || internal === true ? repairBytes : spareBytes);
   }
 }
 

@@ -13,6 +13,8 @@ export interface PlanNode {
   readonly isLastResort?: boolean;
   /** Absent if unknown. */
   readonly disk?: PlanDisk | undefined;
+  /** The state memory that is left for replicas: for repairs and internal topics, and for other moves. Absent if unknown. */
+  readonly memory?: { readonly repairBytes: number; readonly spareBytes: number };
 }
 
 export interface PlanDisk {
@@ -35,6 +37,8 @@ export interface PlanPartition {
   readonly leaderRacks?: readonly string[] | undefined;
   /** The size of one replica. */
   readonly bytes: number;
+  /** The state memory that one replica is charged. */
+  readonly memoryBytes?: number;
   /** Free space beyond `disk.free.min.bytes` that each of its replicas needs to take writes. Only queues need any. */
   readonly reserveBytes?: number;
   /** How many replicas it should have. By default, as many as it has. */

@@ -1,8 +1,15 @@
-/** Admits the new replicas of one command while every node has memory for them. */
+/** Admits the new replicas, subscriptions and configs of one command while every node has memory for them. */
 import type { NodeId } from '../../../../raft/index.ts';
-import { noMemoryFor, replicaLimit } from '../../memory/index.ts';
-import type { Purpose, ReplicaCharges } from '../../memory/index.ts';
-import type { MetadataImage } from '../../metadata/index.ts';
+import {
+  chargedNodes,
+  noMemoryFor,
+  ReplicaCharges,
+  replicaCost,
+  replicaLimit,
+  topicDetailsCost,
+} from '../../memory/index.ts';
+import type { Purpose } from '../../memory/index.ts';
+import type { MetadataImage, Topic } from '../../metadata/index.ts';
 import { memoryRefusal } from '../commands/refusal.ts';
 import type { Refusal } from '../commands/refusal.ts';
 
@@ -14,34 +21,39 @@ export interface Addition {
   readonly replicaBytes: number;
 }
 
+/** What a change to a topic's configs or subscriptions adds. */
+export function additionBetween(before: Topic, after: Topic): Addition {
+  const replicaBytes = replicaCost(after) - replicaCost(before);
+  const nodes = replicaBytes === 0 ? [] : after.partitions.flatMap(chargedNodes);
+  return { metadataBytes: topicDetailsCost(after) - topicDetailsCost(before), nodes, replicaBytes };
+}
+
 export class ReplicaRoom {
   readonly #image: MetadataImage;
-  #charges: ReplicaCharges;
+  readonly #charges: ReplicaCharges;
 
+  /** It changes `charges`. */
   constructor(image: MetadataImage, charges: ReplicaCharges) {
     this.#image = image;
     this.#charges = charges;
   }
 
   /** Null if it fits. A node that is above its limit refuses only what adds to it. */
-  refuse(addition: Addition, purpose: Purpose): Refusal | null {
-    const after = this.#with(addition);
+  refuse({ metadataBytes, nodes, replicaBytes }: Addition, purpose: Purpose): Refusal | null {
+    const added = new ReplicaCharges();
+    added.metadata = metadataBytes;
+    added.addReplicas(nodes, replicaBytes);
     for (const node of this.#image.brokers.keys()) {
-      if (after.on(node) === this.#charges.on(node)) continue;
+      if (added.on(node) <= 0) continue;
       const limit = replicaLimit(this.#image, node, purpose);
-      if (after.on(node) > limit) return memoryRefusal('invalid-partitions', noMemoryFor('replicas', limit, node));
+      if (this.#charges.on(node) + added.on(node) > limit)
+        return memoryRefusal('invalid-partitions', noMemoryFor('replicas', limit, node));
     }
     return null;
   }
 
-  take(addition: Addition): void {
-    this.#charges = this.#with(addition);
-  }
-
-  #with({ metadataBytes, nodes, replicaBytes }: Addition): ReplicaCharges {
-    const charges = this.#charges.copy();
-    charges.metadata += metadataBytes;
-    charges.addReplicas(nodes, replicaBytes);
-    return charges;
+  take({ metadataBytes, nodes, replicaBytes }: Addition): void {
+    this.#charges.metadata += metadataBytes;
+    this.#charges.addReplicas(nodes, replicaBytes);
   }
 }

@@ -30,6 +30,7 @@ import {
 } from '../../metadata/index.ts';
 import type { ConfigDefinition, MetadataImage, ConfigScope, MetadataRecord, Topic } from '../../metadata/index.ts';
 import { configChanges, layeredChanges } from './config-changes.ts';
+import { ConfigRoom } from './config-room.ts';
 import type { Decision, DecisionContext } from '../commands/decision.ts';
 import type { AdminEntry } from '../commands/entry.ts';
 import { factsOf, partitionChange } from '../elections/partition-change.ts';
@@ -105,9 +106,10 @@ export function decideAlterConfigs(
 ): Decision<readonly ItemResult[]> {
   const records: MetadataRecord[] = [];
   const twice = repeated(command.resources.map(({ resource }) => describeResource(resource)));
+  const room = new ConfigRoom(image, () => context.totals.room(image));
   const answer = command.resources.map((change): ItemResult => {
     const name = describeResource(change.resource);
-    const result = twice.has(name) ? refuseRepeated(name) : alterResource(image, change);
+    const result = twice.has(name) ? refuseRepeated(name) : alterResource(image, change, room);
     if ('reason' in result) return { kind: 'refused', refusal: result };
     records.push(...result);
     return done(null);
@@ -122,9 +124,18 @@ function describeResource(resource: ConfigResource): string {
   return resource.node === null ? 'the cluster' : `broker ${resource.node}`;
 }
 
-function alterResource(image: MetadataImage, change: ResourceChange): readonly MetadataRecord[] | Refusal {
+function alterResource(
+  image: MetadataImage,
+  change: ResourceChange,
+  room: ConfigRoom,
+): readonly MetadataRecord[] | Refusal {
   const target = findTarget(image, change.resource);
   if ('reason' in target) return target;
+  const records = changesOf(image, target, change);
+  return 'reason' in records ? records : (room.admit(target.scope, target.configs, records) ?? records);
+}
+
+function changesOf(image: MetadataImage, target: Target, change: ResourceChange): readonly MetadataRecord[] | Refusal {
   const [twice] = repeated(change.changes.map(({ key }) => key));
   if (twice !== undefined)
     return refusal('invalid-request', `${twice} is listed twice for ${describeResource(change.resource)}`);

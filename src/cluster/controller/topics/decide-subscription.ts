@@ -1,4 +1,5 @@
 /** Creates, configures and removes the subscriptions of a topic. Repeating a command after an unknown outcome is safe. */
+import type { Purpose } from '../../memory/index.ts';
 import {
   hasRoomFor,
   invalidConfigValue,
@@ -8,11 +9,13 @@ import {
   SUBSCRIPTIONS_PER_TOPIC_MAX,
   subscriptionsOf,
   tidyConfigValue,
+  withSubscription,
 } from '../../metadata/index.ts';
 import type { MetadataImage, SubscriptionStart, Topic, TopicSubscription } from '../../metadata/index.ts';
-import type { Decision } from '../commands/decision.ts';
+import type { Decision, DecisionContext } from '../commands/decision.ts';
 import type { AdminEntry } from '../commands/entry.ts';
 import * as is from '../commands/shapes.ts';
+import { additionBetween } from '../placement/replica-room.ts';
 
 export interface ChangeSubscription {
   readonly kind: 'change-subscription';
@@ -57,7 +60,12 @@ export const CHANGE_SUBSCRIPTION: AdminEntry<ChangeSubscription, SubscriptionAns
   decide: decideSubscription,
 };
 
-export function decideSubscription(image: MetadataImage, command: ChangeSubscription): Decision<SubscriptionAnswer> {
+export function decideSubscription(
+  image: MetadataImage,
+  command: ChangeSubscription,
+  context: DecisionContext,
+  purpose: Purpose = 'growth',
+): Decision<SubscriptionAnswer> {
   const { topicId, group, change } = command;
   const topic = subscribable(image, command);
   if ('code' in topic) return { records: [], answer: topic };
@@ -65,10 +73,10 @@ export function decideSubscription(image: MetadataImage, command: ChangeSubscrip
   const subscription = change === null ? null : changed(image, topic, group, change);
   if (subscription !== null && 'code' in subscription) return { records: [], answer: subscription };
   if (subscription === (byGroup.get(group) ?? null)) return { records: [], answer: { kind: 'done', version } };
-  return {
-    records: [{ kind: 'subscription-set', topicId, group, subscription }],
-    answer: { kind: 'done', version: version + 1 },
-  };
+  const record = { kind: 'subscription-set', topicId, group, subscription } as const;
+  const full = context.totals.room(image).refuse(additionBetween(topic, withSubscription(topic, record)), purpose);
+  if (full !== null) return { records: [], answer: refused('full', full.message) };
+  return { records: [record], answer: { kind: 'done', version: version + 1 } };
 }
 
 function subscribable(image: MetadataImage, { topicId, group }: ChangeSubscription): Topic | SubscriptionRefusal {

@@ -5,7 +5,7 @@
  */
 import { nodeId } from '../../../../raft/index.ts';
 import type { NodeId, Random } from '../../../../raft/index.ts';
-import { metadataCost, replicaCost } from '../../memory/index.ts';
+import { metadataCost, replicaCost, topicDetailsCost } from '../../memory/index.ts';
 import {
   brokerConfig,
   collisionKey,
@@ -219,8 +219,12 @@ function createTopic(
   return { topicId, partitions: assignments.length, replicationFactor, configs };
 }
 
-function additionOf(topic: Pick<Topic, 'configs'>, topics: number, assignments: Assignments): Addition {
-  const metadataBytes = metadataCost(topics, assignments.length);
+function additionOf(
+  topic: Pick<Topic, 'configs' | 'subscriptions'>,
+  topics: 0 | 1,
+  assignments: Assignments,
+): Addition {
+  const metadataBytes = metadataCost(topics, assignments.length) + topics * topicDetailsCost(topic);
   return { metadataBytes, nodes: assignments.flat(), replicaBytes: replicaCost(topic) };
 }
 

@@ -24,6 +24,8 @@ import {
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
 import { clientNameOf } from '../group-coordinator.ts';
 import type { GroupCoordinator, GroupRequestContext } from '../group-coordinator.ts';
+import { classicMemberCost } from '../member-memory.ts';
+import type { MemberMemory } from '../member-memory.ts';
 import type { Protocol } from './group-state.ts';
 import { refusedJoin, refusedSync } from './group-step.ts';
 import type { HeartbeatInput, JoinAnswer, JoinInput, LeavingMember, SyncAnswer, SyncInput } from './group-step.ts';
@@ -108,12 +110,16 @@ function joinInput(
 
 async function joinPartition(
   partition: CoordinatorPartition,
+  members: MemberMemory,
   request: JoinGroupRequest,
   context: GroupRequestContext,
 ): Promise<JoinAnswer> {
   const { settings } = partition.options;
   const error = joinRequestError(request, settings);
   if (error !== 0) return refusedJoin(error, request.memberId);
+  const { groupId, memberId, groupInstanceId: instanceId } = request;
+  if (!members.admits(partition, { groupId, memberId, instanceId }, classicMemberCost(request.protocols)))
+    return refusedJoin(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code, memberId);
   const occupied = classicGroupPlace(partition, request.groupId);
   if (occupied !== 0) return refusedJoin(occupied, request.memberId);
   const consumers = partition.consumers.group(request.groupId);
@@ -139,7 +145,7 @@ export async function joinGroup(
 ): Promise<JoinGroupResponse> {
   const found = coordinator.find(request.groupId, false);
   if (found.kind === 'refused') return joinResponse(refusedJoin(found.error, request.memberId), context.version);
-  return joinResponse(await joinPartition(found.partition, request, context), context.version);
+  return joinResponse(await joinPartition(found.partition, coordinator.members, request, context), context.version);
 }
 
 function isLoading(error: number): boolean {
@@ -185,6 +191,9 @@ export async function syncGroup(
   if (consumers !== null) return syncResponse(await syncConsumerGroup(found.partition, consumers, inputOf(0)));
   const group = found.partition.group(request.groupId);
   if (group === null) return syncResponse(refusedSync(ERROR_CODES.UNKNOWN_MEMBER_ID.code));
+  const assigns = group.state.kind === 'completing' && group.leader === request.memberId;
+  if (assigns && !coordinator.members.admitsAssignments(group.id, group.members.size, request.assignments))
+    return syncResponse(refusedSync(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code));
   const answer = await found.partition.ask(group, 'sync', inputOf);
   return syncResponse(typeof answer === 'number' ? refusedSync(answer) : answer);
 }

@@ -23,6 +23,7 @@ import { assignorOf } from './consumer-target.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
 import { clientNameOf } from '../group-coordinator.ts';
 import type { GroupCoordinator, GroupRequestContext } from '../group-coordinator.ts';
+import { subscriberCost } from '../member-memory.ts';
 import { consumerGroupPlace } from '../protocol-change.ts';
 import type { CoordinatorSettings } from '../settings.ts';
 
@@ -148,6 +149,10 @@ export async function consumerGroupHeartbeat(
   const found = coordinator.find(request.groupId, false);
   if (found.kind === 'refused')
     return heartbeatResponse(refused(found.error, 'This is not the correct coordinator.'), interval);
+  const { memberId, memberEpoch, subscribedTopicNames: names, subscribedTopicRegex: regex } = request;
+  const subscribes = memberEpoch >= 0 && (names !== null || regex !== null);
+  if (subscribes && !coordinator.members.admits(found.partition, request, subscriberCost(memberId, names, regex)))
+    return heartbeatResponse(refused(ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code, coordinator.memory.refusal), interval);
   return heartbeatResponse(await beatHere(found.partition, request, context), interval);
 }
 

@@ -43,6 +43,12 @@ export class PendingOffsets {
     return this.#chargedBytes;
   }
 
+  clear(): void {
+    this.#producers.clear();
+    this.#groups.clear();
+    this.#chargedBytes = 0;
+  }
+
   /** Whether anything is pending. */
   get any(): boolean {
     return this.#producers.size > 0;

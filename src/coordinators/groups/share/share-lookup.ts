@@ -3,7 +3,13 @@ import { errorCode } from '../../../kafka-wire/index.ts';
 import type { ErrorName } from '../../../kafka-wire/index.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
 import type { GroupCoordinator } from '../group-coordinator.ts';
+import { recordCost } from '../group-costs.ts';
+import { stateKey } from './share-groups.ts';
 import type { ShareGroup } from './share-groups.ts';
+import type { PartitionKey } from './share-record.ts';
+
+/** The record of a share partition without unfinished records, less the group id; rounded up. */
+const NEW_STATE_BYTES = 80;
 
 export interface Failure {
   readonly errorCode: number;
@@ -48,4 +54,17 @@ function findId(coordinator: GroupCoordinator, groupId: string): FoundShareGroup
   if (partition.group(groupId) !== null || partition.consumers.group(groupId) !== null)
     return failure('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a share group.`);
   return { partition, group: partition.shares.group(groupId) };
+}
+
+/** Null if the group has room for the state of these partitions. One that has a state needs none. */
+export function refuseNewStates(
+  { partition, group }: FoundShareGroup<ShareGroup | null>,
+  groupId: string,
+  keys: readonly PartitionKey[],
+): Failure | null {
+  const { memory } = partition.options;
+  const added = keys.filter((key) => group?.states.has(stateKey(key)) !== true).length;
+  if (added === 0 || memory.admits(groupId, added * recordCost(NEW_STATE_BYTES + groupId.length), 'existing'))
+    return null;
+  return failure('COORDINATOR_NOT_AVAILABLE', memory.refusal);
 }

@@ -17,6 +17,7 @@ import { listOf } from '../consumer/assignment.ts';
 import { describedAssignment, MEMBER_ID_LENGTH_MAX, RACK_LENGTH_MAX } from '../consumer/consumer-requests.ts';
 import { clientNameOf } from '../group-coordinator.ts';
 import type { GroupCoordinator, GroupRequestContext } from '../group-coordinator.ts';
+import { subscriberCost } from '../member-memory.ts';
 import type { CoordinatorSettings } from '../settings.ts';
 import { SHARE_ASSIGNOR } from './share-assignor.ts';
 import { shareStateName } from './share-groups.ts';
@@ -41,6 +42,9 @@ export async function shareGroupHeartbeat(
   if ('errorCode' in found) return refuse(found);
   const refusal = refuseMember(found.group, request, settings);
   if (refusal !== null) return refuse(refusal);
+  const names = memberEpoch === LEAVE_EPOCH ? null : request.subscribedTopicNames;
+  if (names !== null && !coordinator.members.admits(found.partition, request, subscriberCost(request.memberId, names)))
+    return refuse(failure('COORDINATOR_NOT_AVAILABLE', coordinator.memory.refusal));
   const { shares } = found.partition;
   const committed = shares.commit(groupId, changesOf(shares, found.group, request, context));
   // Computed before the wait: the response may show only what this commit covers.

@@ -21,7 +21,7 @@ import type { GroupCoordinator } from '../group-coordinator.ts';
 import { stateKey } from './share-groups.ts';
 import type { ShareGroup } from './share-groups.ts';
 import { askLeaders } from './share-leaders.ts';
-import { failure, findOrReserveShareGroup, findShareGroup, SUCCESS } from './share-lookup.ts';
+import { failure, findOrReserveShareGroup, findShareGroup, refuseNewStates, SUCCESS } from './share-lookup.ts';
 import type { Failure, FoundShareGroup } from './share-lookup.ts';
 import type { PartitionKey, ShareRecord } from './share-record.ts';
 import { NOT_STARTED, UNCLAIMED } from './share-state.ts';
@@ -115,6 +115,8 @@ export async function alterShareGroupOffsets(
     return { topicName, topicId, resets, atLeader: topic !== undefined && queueMode(topic) !== null };
   });
   const accepted = (list: typeof items) => list.flatMap(({ resets }) => resets.filter(({ refusal }) => !refusal));
+  const full = refuseNewStates(found, groupId, accepted(items));
+  if (full !== null) return { ...full, responses: [] };
   const records = accepted(items).map((reset) => resetRecord(group, reset, reset.startOffset));
   const creation = group === null && records.length > 0 ? led.shares.nextEpoch(groupId, new Map()) : [];
   const error = await led.shares.commit(groupId, [...creation, ...records]);

@@ -15,8 +15,8 @@ import type {
 } from '../../../kafka-wire/index.ts';
 import type { GroupCoordinator } from '../group-coordinator.ts';
 import { stateKey } from './share-groups.ts';
-import { findShareGroup } from './share-lookup.ts';
-import type { FoundShareGroup } from './share-lookup.ts';
+import { findShareGroup, refuseNewStates } from './share-lookup.ts';
+import type { Failure, FoundShareGroup } from './share-lookup.ts';
 import type { ShareRecord } from './share-record.ts';
 
 /** The incarnation of a state that no leader has claimed. */
@@ -32,8 +32,13 @@ export async function updateShareState(
   const found = findShareGroup(coordinator, request.groupId);
   if ('errorCode' in found) return { errorCode: found.errorCode, partitions: [] };
   const records: ShareRecord[] = [];
+  const full = refuseNewStates(
+    found,
+    request.groupId,
+    request.partitions.filter(({ claim }) => claim),
+  );
   const partitions = request.partitions.map((item) => {
-    const value = item.claim ? claimed(coordinator, found, item) : written(found, item);
+    const value = item.claim ? claimed(coordinator, found, item, full) : written(found, item);
     if (typeof value === 'number') return { errorCode: value, incarnation: UNCLAIMED, progress: NOT_STARTED };
     records.push({ kind: 'state', topicId: item.topicId, partition: item.partition, value });
     return { errorCode: 0, incarnation: value.incarnation, progress: item.claim ? value.progress : NOT_STARTED };
@@ -45,9 +50,11 @@ function claimed(
   coordinator: GroupCoordinator,
   { group, partition }: FoundShareGroup,
   item: Item,
+  full: Failure | null,
 ): ShareStateValue | number {
   if (!coordinator.options.image().topicsById.has(item.topicId)) return errorCode('UNKNOWN_TOPIC_ID');
   const stored = group.states.get(stateKey(item))?.value;
+  if (stored === undefined && full !== null) return full.errorCode;
   if (stored !== undefined && item.leaderTerm < stored.leaderTerm) return errorCode('FENCED_LEADER_EPOCH');
   // Random, because a counter would start again after the state is deleted.
   const incarnation = 1 + Buffer.from(partition.options.random.bytes(6)).readUIntBE(0, 6);

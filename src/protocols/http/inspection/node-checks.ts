@@ -13,7 +13,7 @@ import { isLoopback, isSoleFounder, openListeners, plaintextLogins, settingWarni
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import { shortfallsOf } from '../autopilot-view.ts';
-import { memoryWarnings, withheldReplicas } from '../memory-view.ts';
+import { memoryWarnings, withheldState } from '../memory-view.ts';
 import { refusedPeers } from '../refused-peers.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
@@ -421,7 +421,7 @@ export function checkNode(
     'disk-space': [diskSpace(node, disk), ...queueSpace(node), ...repairSpace(unrepairable)],
     memory: orPassed(
       [
-        ...withheldReplicas(node).map(({ message, fix }) => graded(false, true, message, fix)),
+        ...withheldState(node).map(({ message, fix }) => graded(false, true, message, fix)),
         ...memoryWarnings(node).map(({ message, fix }) => warning(message, fix)),
       ],
       'all state is below 80% of its limits',

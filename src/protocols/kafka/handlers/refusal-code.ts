@@ -34,6 +34,7 @@ export function refusalCode(refusal: PartitionRefusal): number {
     case 'read-only':
       return errorCode('INVALID_REQUEST');
     case 'queue-full':
+    case 'no-memory':
       return errorCode('POLICY_VIOLATION');
     case 'out-of-order-sequence':
       return errorCode('OUT_OF_ORDER_SEQUENCE_NUMBER');
@@ -70,6 +71,7 @@ export function refusalMessage(refusal: PartitionRefusal): string | null {
     case 'invalid-transaction-state':
     case 'unverified':
     case 'read-only':
+    case 'no-memory':
     case 'storage':
     case 'overloaded':
       return refusal.reason;

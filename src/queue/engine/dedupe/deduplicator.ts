@@ -31,6 +31,8 @@ export interface DedupeLink {
   claim(rows: IdRows): Promise<Duplicates | null>;
   replace(partition: number, offsets: readonly number[]): Promise<boolean>;
   readonly probe: JobProbe;
+  /** How many ids the topic may remember. */
+  idsMax(): number;
   onEvicted(): void;
 }
 
@@ -385,7 +387,7 @@ export class Deduplicator {
     const { clock, state } = this.#host;
     // An undecided message may be old enough to need the rows that would be dropped.
     if (clock.now() >= this.#sweepAt && state.undecided() === null) {
-      const result = owner.sweep(clock.wallNow(), this.#owed.size === 0);
+      const result = owner.sweep(clock.wallNow(), this.#owed.size === 0, this.#link.idsMax());
       if (result === 'evicted') this.#link.onEvicted();
       if (result !== 'done') return 0;
       this.#sweepAt = clock.now() + SWEEP_MS;

@@ -196,9 +196,9 @@ export class IdOwner {
 
   /**
    * Drops the oldest chunks whose windows have ended. If most rows are dead but a long window is in the way, `mayRepeat` lets it move
-   * that row to the end. `evicted`: live ids were dropped because there are too many.
+   * that row to the end. `evicted`: live ids were dropped because there are more than `idsMax`.
    */
-  sweep(wallNow: number, mayRepeat: boolean): 'done' | 'more' | 'evicted' {
+  sweep(wallNow: number, mayRepeat: boolean, idsMax = IDS_MAX): 'done' | 'more' | 'evicted' {
     this.#advance(wallNow);
     const before = this.#keepFrom;
     let result: 'done' | 'more' | 'evicted' = 'more';
@@ -207,7 +207,7 @@ export class IdOwner {
       const isSparse = this.#live === 0 || this.#storedRows() > 2 * this.#live + 4 * this.#store.chunkRows;
       if (head !== null && head.end + LATE_MS <= this.#wallNow) this.#drop(head.number, 'ended');
       else if (head !== null && isSparse && mayRepeat) this.#drop(head.number, 'repeated');
-      else if (head !== null && this.#live > IDS_MAX) {
+      else if (head !== null && this.#live > idsMax) {
         this.#drop(head.number, 'evicted');
         result = 'evicted';
       } else if (result === 'more') result = 'done';

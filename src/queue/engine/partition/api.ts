@@ -324,6 +324,7 @@ export interface QueueEngine {
   readonly memory: Pick<DeliveryMemory, 'waiting' | 'consumerBytesMax' | 'readLog' | 'keepsTooMuch' | 'noteKept'>;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
+  leaders(): readonly QueueLeader[];
   /** Like `leader`, but waits while the state is loading, unless that stops at a hole. */
   whenLeader(partition: Partition): Promise<QueueLeader | null>;
   lastingDamage(partition: Partition): LastingDamage;

@@ -134,6 +134,10 @@ export class NodeQueueEngine implements QueueEngine {
     return this.#partitions.get(partition)?.leader ?? null;
   }
 
+  leaders(): readonly QueueLeader[] {
+    return [...this.#partitions.values()].flatMap(({ leader }) => leader ?? []);
+  }
+
   whenLeader(partition: Partition): Promise<QueueLeader | null> {
     return this.#partitions.get(partition)?.whenLeader() ?? Promise.resolve(null);
   }

@@ -23,14 +23,14 @@ export class ScheduleMemory implements UsageSource {
   }
 
   bytes(): number {
-    return this.#queues().reduce((sum, { names, storedBytes }) => sum + costOf(names.length, storedBytes), 0);
+    return bytesOf(this.#queues());
   }
 
   /** Leaves room for the schedules that the other replicas run. */
-  limit(): number {
+  limit(queues = this.#queues()): number {
     const image = this.#image();
     let replicas = 1;
-    for (const { topicId } of this.#queues())
+    for (const { topicId } of queues)
       replicas = Math.max(replicas, image.topicsById.get(topicId)?.partitions[0]?.replicas.length ?? 1);
     return Math.floor(clusterLimit(image, 'schedules') / replicas);
   }
@@ -41,10 +41,15 @@ export class ScheduleMemory implements UsageSource {
   }
 
   refuseNew(storedBytes: number): QueueError | null {
-    const limit = this.limit();
-    if (limit === Infinity || this.bytes() + costOf(1, storedBytes) <= limit) return null;
+    const queues = this.#queues();
+    const limit = this.limit(queues);
+    if (bytesOf(queues) + costOf(1, storedBytes) <= limit) return null;
     return queueError('full', noMemoryFor('schedules', limit));
   }
+}
+
+function bytesOf(queues: readonly QueueSchedules[]): number {
+  return queues.reduce((sum, { names, storedBytes }) => sum + costOf(names.length, storedBytes), 0);
 }
 
 function costOf(schedules: number, storedBytes: number): number {
