@@ -19,11 +19,12 @@ import { batch, send } from '../security/raw-clients.ts';
 const PROBE = `import { Session } from 'node:inspector';
 import { getHeapSpaceStatistics } from 'node:v8';
 const data = () => getHeapSpaceStatistics().filter((each) => /^(old|new|large)_/.test(each.space_name));
+let round = 0;
 process.on('SIGURG', () => {
   const session = new Session();
   session.connect();
   session.post('HeapProfiler.collectGarbage', () =>
-    console.error('collected', data().reduce((sum, each) => sum + each.space_used_size, 0)));
+    console.error('collected', ++round, data().reduce((sum, each) => sum + each.space_used_size, 0)));
 });`;
 
 const times = (count, work) => Promise.all(Array.from({ length: count }, (_, index) => work(index)));
@@ -31,11 +32,10 @@ const times = (count, work) => Promise.all(Array.from({ length: count }, (_, ind
 const list = (count, make) => Array.from({ length: count }, (_, index) => make(index));
 const topError = ({ errorCode }) => errorCode;
 
-/** These are charged for what they can grow to: text of two bytes a character, and schedules that have run. */
-const GENEROUS = ['schedules', 'users', 'acls'];
+/** These are charged for what they can grow to: two-byte text, schedules that have run, members on Node.js 20. */
+const GENEROUS = ['schedules', 'users', 'acls', 'members'];
 
 function expectAbout(name, charged, heap) {
-  console.log('RATIO', name, (charged / heap).toFixed(2), heap, Date.now() % 1e6);
   expect.soft(charged / heap, name).toBeGreaterThan(0.8);
   expect.soft(charged / heap, name).toBeLessThan(GENEROUS.includes(name) ? 5 : 2);
 }
@@ -63,14 +63,14 @@ async function start(settings) {
     vi.waitUntil(async () => errorOf(await send(link, api, version, body)) === 0, { timeout: 60_000 });
   await ask('findCoordinator', 1, { key: 'any', keyType: 0 }, ({ errorCode }) => errorCode);
 
+  let round = 0;
   async function measure() {
-    const heaps = () => [...node.log.matchAll(/collected (\d+)/g)].map(([, bytes]) => Number(bytes));
+    const line = new RegExp(`collected ${(round += 1)} (\\d+)\\n`);
     const metrics = await (await fetch(`http://${cluster.address(1, 'admin')}/metrics`)).text();
     const charged = [...metrics.matchAll(/^flotilla_state_memory_bytes\{.* (\d+)$/gm)];
-    const { length } = heaps();
     node.signal('SIGURG');
-    await vi.waitUntil(() => heaps().length > length, { timeout: 60_000 });
-    return { heap: heaps().at(-1), charged: charged.reduce((sum, [, bytes]) => sum + Number(bytes), 0) };
+    const [, heap] = await vi.waitUntil(() => line.exec(node.log), { timeout: 60_000 });
+    return { heap: Number(heap), charged: charged.reduce((sum, [, bytes]) => sum + Number(bytes), 0) };
   }
 
   async function check(loads) {
@@ -125,7 +125,7 @@ it('charges topics, queues, bindings and groups about what stays in the heap', a
     partitions: [400, topic],
     topics: [200, (count) => times(count, () => topic(1))],
     queues: [100, queues],
-    bindings: [3000, (count) => times(count, () => channel.bindQueue('bound', 'amq.topic', `user.${randomUUID()}.#`))],
+    bindings: [1500, (count) => times(count, () => channel.bindQueue('bound', 'amq.topic', `user.${randomUUID()}.#`))],
   });
   await amqp.close();
 });

@@ -5,10 +5,11 @@ import { RawLink } from '../../../chaos/workload/raw-link.ts';
 import { AdminClient, GroupAdmin } from '../../../src/client/index.ts';
 import { STATE_KINDS } from '../../../src/cluster/memory/index.ts';
 import { coordinatorPartition, errorCode, WireCodec, ZERO_UUID } from '../../../src/kafka-wire/index.ts';
+import { checkConsumers } from '../../../src/operations/consumer-checks.ts';
 import { limitTo } from './small-limit.ts';
 import { serveApi } from '../../rigs/http-api-rig.ts';
 import { TransactionalClient } from '../../rigs/transactional-client.ts';
-import { batch, produceBody, send, times } from '../../security/raw-clients.ts';
+import { batch, commitBody, produceBody, send, times } from '../../security/raw-clients.ts';
 
 const PARTITIONS = 12;
 const NO_MEMORY = errorCode('INVALID_COMMIT_OFFSET_SIZE');
@@ -282,4 +283,14 @@ it('refuses a producer that keeps aborting, and serves one that commits', async 
   const [{ bytes, limitBytes, grown }] = usage('aborts');
   expect(bytes / limitBytes).toBeCloseTo(1, 1);
   expect(grown).toMatch(/aborted transactions, \d+ of them in t$/);
+});
+
+it('names ten of the leaked groups in the findings of doctor, and counts the others', async () => {
+  const { cluster, ask } = await open({ nodes: 1 });
+  for (const id of times(30, (index) => `leak-${index}`)) await ask(id, 'offsetCommit', 7, commitBody(id));
+  const kafka = cluster.client('doctor');
+  const context = { access: { kafka, groups: new GroupAdmin(kafka), leaderTimeoutMs: 5000 }, attempt: (request) => request };
+  const findings = await cluster.wait(checkConsumers(context, { stuckAfter: 60, observe: 1 }));
+  expect(findings).toHaveLength(11);
+  expect(findings[10].message).toBe('committed beyond the end: 20 more groups, most named "leak-*"');
 });
