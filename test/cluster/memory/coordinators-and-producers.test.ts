@@ -289,7 +289,10 @@ it('names ten of the leaked groups in the findings of doctor, and counts the oth
   const { cluster, ask } = await open({ nodes: 1 });
   for (const id of times(30, (index) => `leak-${index}`)) await ask(id, 'offsetCommit', 7, commitBody(id));
   const kafka = cluster.client('doctor');
-  const context = { access: { kafka, groups: new GroupAdmin(kafka), leaderTimeoutMs: 5000 }, attempt: (request) => request };
+  const context = {
+    access: { kafka, groups: new GroupAdmin(kafka), leaderTimeoutMs: 5000 },
+    attempt: (request) => request,
+  };
   const findings = await cluster.wait(checkConsumers(context, { stuckAfter: 60, observe: 1 }));
   expect(findings).toHaveLength(11);
   expect(findings[10].message).toBe('committed beyond the end: 20 more groups, most named "leak-*"');
