@@ -3,17 +3,10 @@ import { ACCESS_LEVELS } from '../cluster/metadata/index.ts';
 import type { AccessLevel, PortAccess } from '../cluster/metadata/index.ts';
 import { ANONYMOUS } from '../security/index.ts';
 import { adminRequiresLogin } from './admin-access.ts';
-import type { ListenerConfig, PortConfig, ProtocolConfig } from './listeners.ts';
+import type { PortConfig, ProtocolConfig } from './listeners.ts';
 import type { NodeConfig } from './node-config.ts';
-import { isLoopback, requiresCertificate } from './open-listeners.ts';
+import { isLoopback, requiresCertificate, requiresLogin } from './open-listeners.ts';
 import { PROTOCOLS } from './protocols.ts';
-
-const requiresLogin = (listener: ListenerConfig): boolean => adminRequiresLogin([listener]);
-
-/** A listener on loopback may stay open beside those that require a login. */
-export function kafkaRequiresLogins({ listeners }: Pick<NodeConfig, 'listeners'>): boolean {
-  return listeners.some(requiresLogin) && listeners.every((each) => requiresLogin(each) || isLoopback(each.host));
-}
 
 /** `unprotected` applies if neither a certificate nor the address keeps a client out. */
 function portAccess(port: PortConfig, unprotected: AccessLevel): AccessLevel {

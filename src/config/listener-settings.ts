@@ -76,7 +76,9 @@ export const LISTENER_SETTINGS = {
     kind: choice(['off', 'allow', 'prefer', 'require']),
     default: 'off',
     compared: 'access',
-    doc: 'Mutual TLS between nodes. allow and prefer still accept plaintext, for a migration by rolling restarts. A cluster with logins must set it, unless the peer port is on loopback.',
+    doc:
+      'Mutual TLS between nodes. allow and prefer still accept plaintext, for a migration by rolling restarts. ' +
+      'A cluster with logins must set it, unless the peer port is on loopback.',
   },
   'peer.ssl.names': {
     kind: list('a list of DNS names'),

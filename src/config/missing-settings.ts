@@ -1,16 +1,22 @@
 /** The settings that a single node may leave unset, but a cluster may not. See docs/internals/node-settings.md. */
 import type { RequiredSetting } from '../cluster/metadata/index.ts';
-import { kafkaRequiresLogins } from './anonymous-access.ts';
-import type { NodeConfig } from './node-config.ts';
-import { isLoopback } from './open-listeners.ts';
+import type { NodePorts } from './listeners.ts';
+import { isLoopback, kafkaRequiresLogins } from './open-listeners.ts';
+import type { SettingInForce } from './read-settings.ts';
+
+interface Founding {
+  readonly node: number;
+  readonly voters: readonly { readonly node: number }[];
+  readonly join: readonly unknown[];
+}
 
 /** With an empty disk, such a node cannot tell that it is not new. Only its peers' calls would stop it. */
-export function isSoleFounder({ join, voters, node }: Pick<NodeConfig, 'join' | 'voters' | 'node'>): boolean {
+export function isSoleFounder({ join, voters, node }: Founding): boolean {
   return join.length === 0 && voters.length === 1 && voters[0]?.node === node;
 }
 
 export function missingSettings(
-  config: Pick<NodeConfig, 'listeners' | 'peer' | 'settings' | 'join' | 'voters' | 'node'>,
+  config: Founding & NodePorts & { readonly settings: readonly SettingInForce[] },
 ): readonly RequiredSetting[] {
   const { peer, settings } = config;
   const hasChosenTls = settings.some(({ key, place }) => key === 'peer.tls' && place !== 'default');

@@ -1,7 +1,7 @@
 /** Finds ports that other machines can use without authenticating or without TLS, for the node's log and `flotilla doctor`. */
 import { formatAddress, isLoopback } from '../platform/ports/index.ts';
 import { nodePorts } from './listeners.ts';
-import type { NodePorts, PortConfig } from './listeners.ts';
+import type { ListenerConfig, NodePorts, PortConfig } from './listeners.ts';
 import { PASSWORD_PROTOCOLS, PROTOCOLS } from './protocols.ts';
 import { adminRequiresLogin } from './admin-access.ts';
 
@@ -9,6 +9,13 @@ export { isLoopback };
 
 export function requiresCertificate({ tls }: PortConfig): boolean {
   return tls?.clientAuth === 'required' && tls.acceptsPlaintext !== true;
+}
+
+export const requiresLogin = (listener: ListenerConfig): boolean => adminRequiresLogin([listener]);
+
+/** A listener on loopback may stay open beside those that require a login. */
+export function kafkaRequiresLogins({ listeners }: Pick<NodePorts, 'listeners'>): boolean {
+  return listeners.some(requiresLogin) && listeners.every((each) => requiresLogin(each) || isLoopback(each.host));
 }
 
 function isOpen(port: PortConfig): boolean {

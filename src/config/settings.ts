@@ -61,7 +61,9 @@ export const SETTINGS = {
   join: {
     kind: { kind: 'list', allowed: 'a list of <host>:<peer port>' },
     default: null,
-    doc: 'Peer addresses of an existing cluster; one is enough. The node joins it and never creates a new cluster. Off loopback, a single node needs it before others can join.',
+    doc:
+      'Peer addresses of an existing cluster; one is enough. The node joins it and never creates a new cluster. ' +
+      'Off loopback, a single node needs it before others can join.',
   },
   host: {
     kind: host,

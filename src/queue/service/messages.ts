@@ -2,11 +2,11 @@
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import type { AttemptError, ErrorDetails } from '../../message/index.ts';
 import type { MessageInfo, MessageState, Progress, SubscriptionStats } from '../engine/index.ts';
+import type { UnconfirmedSender } from './held-publishes.ts';
 
 export type { MessageState };
 
-/** Delay, priority, TTL, lock duration and tag are headers: see `src/message`. */ import type { UnconfirmedSender } from './held-publishes.ts';
-
+/** Delay, priority, TTL, lock duration and tag are headers: see `src/message`. */
 export interface NewMessage {
   readonly value: Uint8Array | null;
   readonly key?: Uint8Array | null;
@@ -15,7 +15,7 @@ export interface NewMessage {
   readonly partition?: number;
   /** It leaves `queue.transient` set. */
   readonly transient?: boolean;
-  /** Set if nobody would learn of a refusal. While a disk is full, the publish then succeeds early, and the node keeps trying. */
+  /** Set if nobody would learn of a refusal. On a full disk, the publish then returns early and is held. */
   readonly unconfirmed?: UnconfirmedSender | undefined;
 }
 
