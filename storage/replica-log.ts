@@ -283,6 +283,8 @@ export interface ReplicaLog extends Removals {
   retentionTarget(wallNow: number, highWatermark: Offset): Offset | null;
   /** The end offsets of all segments but the active one, ascending. */
   closedSegmentEnds(): readonly Offset[];
+  /** Oldest first, with the active segment. */
+  segmentSizes(): readonly { readonly end: Offset; readonly bytes: number }[];
   /** Lazily checkpointed; a restart begins with it. */
   noteHighWatermark(highWatermark: Offset): void;
   /**

@@ -351,6 +351,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.set.segments.slice(0, -1).map(({ end }) => end);
   }
 
+  segmentSizes(): readonly { readonly end: Offset; readonly bytes: number }[] {
+    return this.set.segments.map(({ end, bytes }) => ({ end, bytes }));
+  }
+
   compactionNeed(wallNow: number, stableEnd: Offset, expiredEnd = 0): CompactionNeed | null {
     // A hole below the log start is not listed, but stops the cleaner until a repair drops it.
     if (this.holes.list.length === 0 && this.set.segments.some(({ holes }) => holes.length > 0)) this.onHoles();

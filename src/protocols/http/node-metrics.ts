@@ -292,6 +292,16 @@ function flowMetrics(
   ];
 }
 
+function retentionMetrics({ queueEngine }: ObservedNode): MetricSample[] {
+  const help = 'Bytes that are kept beyond the default retention for unfinished messages.';
+  return queueEngine.retention
+    .holds()
+    .slice(0, SUBSCRIPTIONS_MAX)
+    .map(({ partition: { id }, bytes }) =>
+      gauge('queue_overdue_bytes', help, bytes, { topic: id.topic, partition: String(id.index) }),
+    );
+}
+
 /** The totals are replicated and move with a partition's leader, so each partition has its own series. */
 export function* queueMetrics(node: ObservedNode): Steps<readonly MetricSample[]> {
   const led = yield* mapRows(node.queueEngine.subscriptions(), (subscription) => {
@@ -319,6 +329,7 @@ export function* queueMetrics(node: ObservedNode): Steps<readonly MetricSample[]
       gauge('queue_dedupe_ids', 'Deduplication ids that a topic remembers.', ids, { topic }),
     ),
     ...largest.flatMap(({ flow, labels }) => flowMetrics(flow, labels)),
+    ...retentionMetrics(node),
     gauge('queue_partitions_omitted', 'Queue partitions over the series limit.', led.length - largest.length),
   ];
 }
@@ -330,7 +341,7 @@ export function scheduleMetrics({ operations }: ObservedNode): readonly MetricSa
     .slice(0, SUBSCRIPTIONS_MAX)
     .flatMap(({ topic, schedules, blocked, runs }) => [
       gauge('queue_schedules', 'Schedules of a queue.', schedules, { topic }),
-      gauge('queue_schedules_blocked', 'Schedules whose due run cannot be enqueued.', blocked, { topic }),
+      gauge('queue_schedules_blocked', 'Schedules whose runs cannot be enqueued.', blocked, { topic }),
       counter('queue_scheduled_runs_total', 'Runs that this leader has enqueued.', runs, { topic }),
     ]);
 }

@@ -228,6 +228,9 @@ export class MemoryReplicaLog implements ReplicaLog {
   closedSegmentEnds(): readonly Offset[] {
     return [];
   }
+  segmentSizes(): readonly never[] {
+    return [];
+  }
   retentionTarget(): Offset | null {
     return null;
   }

@@ -41,8 +41,22 @@ function findingsOf(engine: QueueEngine, subscription: Subscription): readonly R
   return findings;
 }
 
+function retentionFindings({ retention }: QueueEngine): readonly Result[] {
+  const discarded = retention.discards().map(({ partition: { id }, group, messages, reason }) => ({
+    message: `${id.topic}-${id.index}: retention discarded ${messages} unfinished messages, last of group ${group}, because ${reason}`,
+    fix: 'start the workers, or delete the subscription; to keep messages longer, raise retention.ms on the topic',
+  }));
+  const held = retention.holds().map(({ partition: { id }, groups, bytes }) => ({
+    message: `${id.topic}-${id.index}: ${bytes} bytes are kept beyond the default retention for unfinished messages of ${groups.join(', ')}`,
+    fix: 'start the workers, delete the subscription, or set retention.ms on the topic; at a tenth of the free disk space they are discarded',
+  }));
+  return [discarded, held].flatMap((list) =>
+    list.slice(0, FINDINGS_MAX / 4).map((finding) => ({ severity: 'warning' as const, ...finding })),
+  );
+}
+
 export function stuckMessages(engine: QueueEngine): readonly Result[] {
-  const findings: Result[] = [];
+  const findings = [...retentionFindings(engine)];
   for (const subscription of engine.subscriptions())
     if (findings.length < FINDINGS_MAX) findings.push(...findingsOf(engine, subscription));
   return findings;

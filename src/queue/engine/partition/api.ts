@@ -40,6 +40,7 @@ import type { DeliveryMemory } from './delivery-memory.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';
 import type { ReportIndex } from './report-index.ts';
+import type { RetentionHolds } from './retention-holds.ts';
 import type { TransientQueues } from './transient-queues.ts';
 import type { Waits } from './waits-api.ts';
 
@@ -317,6 +318,7 @@ export interface QueueEngine {
   readonly registry: SubscriptionRegistry;
   readonly forwardCheck: ForwardCheck;
   readonly transient: Pick<TransientQueues, 'has' | 'keep'>;
+  readonly retention: Pick<RetentionHolds, 'holds' | 'discards'>;
   /** The size of the index store on disk. */
   readonly indexBytes: number;
   /** The size of the decompressed messages that are cached on disk. */

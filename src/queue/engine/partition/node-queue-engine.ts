@@ -23,6 +23,7 @@ import type { ReaderCaches } from './message-reader.ts';
 import type { PartitionState } from './partition-state.ts';
 import { subscriptionPolicy } from './policy.ts';
 import { QueuePartition } from './queue-partition.ts';
+import { RetentionHolds } from './retention-holds.ts';
 import { SpillFiles } from './spill-files.ts';
 import { NodeSubscriptionRegistry } from './subscription-registry.ts';
 import type { RegistryOptions } from './subscription-registry.ts';
@@ -69,6 +70,7 @@ export class NodeQueueEngine implements QueueEngine {
   readonly forwardCheck: ForwardCheck;
   readonly transient: TransientQueues;
   readonly memory: DeliveryMemory;
+  readonly retention: RetentionHolds;
   readonly #options: QueueEngineOptions;
   readonly #partitions = new Map<Partition, QueuePartition>();
   readonly #byTopic = new Map<string, Set<QueuePartition>>();
@@ -107,6 +109,13 @@ export class NodeQueueEngine implements QueueEngine {
       blockBytes: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_BLOCK_BYTES : BLOCK_BYTES,
     };
     this.memory = new DeliveryMemory(clock, options.responses);
+    this.retention = new RetentionHolds({
+      clock,
+      sink,
+      image: options.image,
+      partitions: () => this.#partitions.keys(),
+      stateOf: (partition) => this.#partitions.get(partition)?.state ?? null,
+    });
     this.#background = new BackgroundWork(clock, options.turns);
     this.#unconfigured = new DeferredWork(
       clock,
@@ -183,6 +192,7 @@ export class NodeQueueEngine implements QueueEngine {
       forwardCheck: this.forwardCheck,
       observers: () => this.#observers.filter(([wants]) => wants(partition)).map(([, observer]) => observer),
       retentionCheckMs: config.timing.retentionCheck,
+      retention: this.retention,
       deduplicates: image().topicsById.get(partition.id.topicId)?.internal !== true,
       pageCells: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_PAGE_CELLS : undefined,
       dirtyPages: this.#dirtyPages,

@@ -41,6 +41,7 @@ import { PublishGate } from './publish-gate.ts';
 import { coversRange, isUnaffected, needsSalvage, salvagedNote } from './queue-gaps.ts';
 import type { GapRange } from './queue-gaps.ts';
 import { Reclaimer } from './reclaimer.ts';
+import type { RetentionHolds } from './retention-holds.ts';
 import { LAST_RUN_NOTE, SCHEDULE_NOTE } from './schedule-notes.ts';
 import { endsUnsealed } from './seal.ts';
 
@@ -84,6 +85,7 @@ export interface QueuePartitionOptions {
   readonly forwardCheck: ForwardCheck;
   readonly observers: () => readonly QueueObserver[];
   readonly retentionCheckMs: number;
+  readonly retention: RetentionHolds;
   readonly deduplicates: boolean;
   readonly pageCells: number | undefined;
   readonly dirtyPages: DirtyAccount;
@@ -725,7 +727,8 @@ export class QueuePartition implements QueueHooks {
     });
     this.#leader = leader;
     this.#tail = null;
-    this.#reclaimer = new Reclaimer(leader, retentionCheckMs, this.#options.lastingDamage, background.checks);
+    const { lastingDamage, retention } = this.#options;
+    this.#reclaimer = new Reclaimer(leader, retentionCheckMs, lastingDamage, background.checks, retention);
     this.#options.onLeader?.(leader);
   }
 

@@ -3,7 +3,7 @@
  *
  * A queue gives up the segments below its oldest unfinished message. When most of the log is finished, the unfinished
  * messages of the oldest segment are first copied to the end of the log, keeping their offsets. A topic with
- * subscriptions follows its retention settings instead, and counts the unfinished messages that it loses.
+ * subscriptions follows its retention instead, as far as retention-holds.ts allows, and counts the unfinished messages that it loses.
  */
 import { millis } from '../../../../raft/index.ts';
 import { eventTime } from '../../../../storage/index.ts';
@@ -25,6 +25,7 @@ import type { StoredSubscription } from './partition-state.ts';
 import { reportRetainer } from './report-retainer.ts';
 import { mayCopy } from './retainer.ts';
 import type { Retainer } from './retainer.ts';
+import type { RetentionHolds } from './retention-holds.ts';
 
 /** Nothing is copied while the finished part of the log is smaller than this many segments. */
 const SLACK_SEGMENTS = 4;
@@ -43,6 +44,7 @@ export class Reclaimer {
   readonly #leader: PartitionLeader;
   readonly #idleCheckMs: number;
   readonly #lastingDamage: () => LastingDamage;
+  readonly #holds: RetentionHolds;
   #timer: Timer | null = null;
   readonly #checks: DeferredWork<() => void>;
   #tightTimer: Timer | null = null;
@@ -57,7 +59,9 @@ export class Reclaimer {
     idleCheckMs: number,
     lastingDamage: () => LastingDamage,
     checks: DeferredWork<() => void>,
+    holds: RetentionHolds,
   ) {
+    this.#holds = holds;
     this.#checks = checks;
     this.#lastingDamage = lastingDamage;
     this.#leader = leader;
@@ -167,12 +171,13 @@ export class Reclaimer {
     const { partition, clock } = this.#leader;
     const target = partition.replica.log.retentionTarget(clock.wallNow(), partition.highWatermark);
     this.#leader.dropUndecidable(target ?? 0);
-    let end = Math.min(target ?? 0, this.#guard(() => this.#limit()) ?? 0);
+    let end = Math.min(this.#holds.limit(partition, target ?? 0), this.#guard(() => this.#limit()) ?? 0);
     if (end <= partition.logStart) return;
     this.#leader.useFloor();
     for (const subscription of this.#leader.subscriptions()) {
       await deadLetterDelayed(this.#leader, subscription, end);
-      await subscription.discard(end, MESSAGE_STATES, 'retention');
+      const discarded = (await subscription.discard(end, MESSAGE_STATES, 'retention')) ?? 0;
+      if (discarded > 0) this.#holds.onDiscarded(partition, subscription.group, discarded);
       const { holes, isLost } = this.#lastingDamage();
       if (isLost) await dropLostForwards(subscription, holes, end);
     }

@@ -1,0 +1,181 @@
+/**
+ * Keeps the unfinished messages of subscriptions beyond the default retention, and reports what retention keeps and discards.
+ *
+ * Whole segments are kept, from the one with the oldest unfinished message. All replicas on a node share a tenth of its free disk
+ * space. The smallest holds are served first, so that one abandoned subscription of a busy topic does not end the others.
+ */
+import type { Clock } from '../../../../storage/index.ts';
+import { reportingNodes, setTopicConfig } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import type { LogSink } from '../../../platform/ports/index.ts';
+import { unlessDamaged } from '../index-store/index.ts';
+import type { PartitionState } from './partition-state.ts';
+
+const FREE_SPACE_SHARE = 0.1;
+/** A leader asks after every turn, and a survey reads all partitions. */
+const SURVEY_MS = 1000;
+const DISCARD_SHOWN_MS = 86_400_000;
+
+export interface RetentionHold {
+  readonly partition: Partition;
+  /** Those with unfinished messages that are older than the retention. */
+  readonly groups: readonly string[];
+  readonly bytes: number;
+}
+
+export interface RetentionDiscard {
+  readonly partition: Partition;
+  /** The last one that lost messages. */
+  readonly group: string;
+  readonly messages: number;
+  readonly reason: string;
+  /** The wall time of the last discard. */
+  readonly at: number;
+}
+
+interface Overdue extends RetentionHold {
+  /** Where the log can start without a loss. */
+  readonly start: number;
+  readonly segments: readonly { readonly end: number; readonly bytes: number }[];
+}
+
+interface RetentionHoldsOptions {
+  readonly clock: Clock;
+  readonly sink: LogSink;
+  readonly image: () => MetadataImage;
+  readonly partitions: () => Iterable<Partition>;
+  readonly stateOf: (partition: Partition) => PartitionState | null;
+}
+
+/** Whether the topic, the cluster or any node sets `retention.ms`, or a limit in `retention.bytes`. */
+function isRetentionSet(image: MetadataImage, topic: Topic): boolean {
+  const valuesOf = (key: string): readonly string[] =>
+    [
+      setTopicConfig(image, topic, key),
+      ...[...image.brokerConfigs.values()].map((configs) => configs.get(`log.${key}`)),
+      ...reportingNodes(image).map(({ settings }) => settings.retention[`log.${key}`]),
+    ].flatMap((value) => value ?? []);
+  return valuesOf('retention.ms').length > 0 || valuesOf('retention.bytes').some((value) => Number(value) >= 0);
+}
+
+/** A total order that is the same on every node. */
+function isSmaller({ bytes, partition: { id } }: RetentionHold, other: RetentionHold): boolean {
+  const { topicId, index } = other.partition.id;
+  if (bytes !== other.bytes) return bytes < other.bytes;
+  return id.topicId === topicId ? id.index < index : id.topicId < topicId;
+}
+
+export class RetentionHolds {
+  readonly #options: RetentionHoldsOptions;
+  readonly #logged = new WeakSet<Partition>();
+  readonly #discards = new WeakMap<Partition, RetentionDiscard>();
+  #survey: { readonly at: number; readonly holds: readonly RetentionHold[] } | null = null;
+
+  constructor(options: RetentionHoldsOptions) {
+    this.#options = options;
+  }
+
+  /** Of the partitions that this node leads, the largest first. */
+  holds(): readonly RetentionHold[] {
+    const led = this.#surveyNow().filter(({ partition }) => partition.leading !== null);
+    return led.sort((left, right) => right.bytes - left.bytes);
+  }
+
+  /** What this node has discarded, for a day after the last time. */
+  discards(): readonly RetentionDiscard[] {
+    return [...this.#options.partitions()].flatMap((partition) => this.#recentDiscard(partition) ?? []);
+  }
+
+  /** At the leader: how far the log start may move, if retention would move it to `target`. */
+  limit(partition: Partition, target: number): number {
+    const overdue = this.#overdue(partition, target);
+    if (overdue === null) {
+      this.#logged.delete(partition);
+      return target;
+    }
+    const room = this.#roomFor(overdue);
+    let { start, bytes } = overdue;
+    for (const segment of overdue.segments) {
+      if (bytes < room) break;
+      [start, bytes] = [Math.min(segment.end, target), bytes - segment.bytes];
+    }
+    if (start < target && !this.#logged.has(partition)) {
+      this.#logged.add(partition);
+      const { topic, index } = partition.id;
+      this.#options.sink.log('warn', 'keeping unfinished messages beyond the default retention', {
+        ...{ topic, partition: index, groups: overdue.groups.join(','), bytes },
+        fix: 'start the workers, delete the subscriptions, or set retention.ms on the topic',
+      });
+    }
+    return start;
+  }
+
+  onDiscarded(partition: Partition, group: string, messages: number): void {
+    const { clock, sink } = this.#options;
+    const { topic, index } = partition.id;
+    const reason = this.#mayHold(partition)
+      ? 'the messages beyond the default retention took a tenth of the free disk space'
+      : 'they reached the retention that was set';
+    const fields = { topic, partition: index, group, messages, reason };
+    sink.log('warn', 'retention discarded unfinished messages', fields);
+    const total = messages + (this.#recentDiscard(partition)?.messages ?? 0);
+    this.#discards.set(partition, { partition, group, messages: total, reason, at: clock.wallNow() });
+    this.#survey = null;
+  }
+
+  #recentDiscard(partition: Partition): RetentionDiscard | null {
+    const discard = this.#discards.get(partition);
+    return discard !== undefined && this.#options.clock.wallNow() - discard.at < DISCARD_SHOWN_MS ? discard : null;
+  }
+
+  #mayHold({ id }: Partition): boolean {
+    const image = this.#options.image();
+    const topic = image.topicsById.get(id.topicId);
+    return topic !== undefined && !isRetentionSet(image, topic);
+  }
+
+  #roomFor(hold: RetentionHold): number {
+    const now = this.#options.clock.now();
+    if (this.#survey === null || now - this.#survey.at >= SURVEY_MS)
+      this.#survey = { at: now, holds: this.#surveyNow() };
+    const smaller = this.#survey.holds.filter((other) => other.partition !== hold.partition && isSmaller(other, hold));
+    const { freeBytes } = hold.partition.replica.log.space;
+    return smaller.reduce((room, { bytes }) => room - bytes, FREE_SPACE_SHARE * freeBytes);
+  }
+
+  /** Followers count too, because they keep what their leaders keep. */
+  #surveyNow(): RetentionHold[] {
+    const wallNow = this.#options.clock.wallNow();
+    return [...this.#options.partitions()].flatMap((partition) => {
+      if (partition.settings.queue !== 'subscriptions') return [];
+      const target = partition.replica.log.retentionTarget(wallNow, partition.highWatermark);
+      return this.#overdue(partition, target ?? 0) ?? [];
+    });
+  }
+
+  /** Null unless retention would discard an unfinished message, and nobody has set it. */
+  #overdue(partition: Partition, target: number): Overdue | null {
+    const { logStart, replica } = partition;
+    if (target <= logStart || !this.#mayHold(partition)) return null;
+    const subscriptions = [...(this.#options.stateOf(partition)?.subscriptions.values() ?? [])];
+    // An index that cannot be read may hide any message. Its next use rebuilds it.
+    const firsts = subscriptions.map(({ state }) =>
+      unlessDamaged(
+        () => state.from(0)?.location ?? Infinity,
+        () => logStart,
+      ),
+    );
+    const oldest = Math.max(logStart, Math.min(...firsts));
+    if (oldest >= target) return null;
+    const all = replica.log.segmentSizes();
+    const segments = all.filter(({ end }, at) => end > oldest && (all[at - 1]?.end ?? 0) < target);
+    return {
+      partition,
+      groups: subscriptions.filter((_each, at) => (firsts[at] ?? Infinity) < target).map(({ group }) => group),
+      bytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
+      start: all.findLast(({ end }) => end <= oldest)?.end ?? logStart,
+      segments,
+    };
+  }
+}
