@@ -223,6 +223,26 @@ groups:
         annotations:
           summary: '{{ $value }} messages of {{ $labels.topic }}{{ with $labels.group }} for group {{ . }}{{ end }} cannot reach their target'
           description: 'The dead-letter or target topic is full or unavailable. Run `flotilla doctor`.'
+      - alert: FlotillaMessagesBeyondRetention
+        expr: sum by (job, topic) (flotilla_queue_overdue_bytes) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.topic }} keeps {{ $value | humanize1024 }}B beyond its retention for unfinished messages'
+          description: 'They are discarded at a tenth of the free disk space. `flotilla doctor` names the subscriptions. Start their workers, or delete them.'
+      - alert: FlotillaRetentionDiscardedMessages
+        expr: sum by (job, topic, group) (increase(flotilla_queue_discarded_total{reason="retention"}[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Retention has discarded unfinished messages of {{ $labels.topic }} for group {{ $labels.group }}'
+          description: 'Start the workers, delete the subscription, or raise retention.ms on the topic.'
+      - alert: FlotillaScheduleBlocked
+        expr: max by (job, topic) (flotilla_queue_schedules_blocked) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} schedules of {{ $labels.topic }} cannot send their runs'
+          description: '`flotilla schedule list` gives the reason, such as an author who may not send any more.'
       - alert: FlotillaMirrorLag
         expr: max by (job, mirror, topic) (flotilla_mirror_lag_seconds) > 60
         for: 5m

@@ -104,6 +104,13 @@ export {
   runHeaders,
   SCHEDULE_LIMITS,
 } from './schedule.ts';
-export type { MissedPolicy, ScheduleDefinition, ScheduleMessage, ScheduleStatus, ScheduleTiming } from './schedule.ts';
 export { CHILD_HEADER, FAILURE_POLICIES, isWaitHeader, readStage, stageHeader, WAIT_LIMITS } from './child-jobs.ts';
 export type { FailurePolicy, Stage } from './child-jobs.ts';
+export type {
+  MissedPolicy,
+  ScheduleAuthor,
+  ScheduleDefinition,
+  ScheduleMessage,
+  ScheduleStatus,
+  ScheduleTiming,
+} from './schedule.ts';

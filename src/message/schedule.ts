@@ -38,13 +38,22 @@ export interface ScheduleDefinition extends ScheduleTiming, ScheduleMessage {
 }
 
 /** Times are milliseconds since 1970. */
+/** Who set a schedule last. Its runs are sent with these rights. */
+export interface ScheduleAuthor {
+  readonly principal: `User:${string}`;
+  /** The address that ACLs by host are matched with. */
+  readonly host: string;
+  /** The cluster stored this user. One with a token or a certificate has no record that could be deleted. */
+  readonly isStoredUser: boolean;
+}
+
 export interface ScheduleStatus extends ScheduleTiming {
   readonly name: string;
   readonly missed: MissedPolicy;
   /** In the past while a run is overdue. */
   readonly nextRunAt: number | null;
   readonly lastRunAt: number | null;
-  /** Why the run that is due has not been enqueued. */
+  /** Why the run that is due has not been enqueued, or why the next one will not be. */
   readonly problem: string | null;
   /** Null unless it was asked for and the caller may read the queue. */
   readonly message: ScheduleMessage | null;

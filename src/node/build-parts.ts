@@ -163,7 +163,7 @@ function addBroker(node: Needs<Recovery>): Needs<Broker> {
 
 function addQueues(earlier: Needs<Broker>): Needs<Queues> {
   const served = earlier.with({ queues: makeQueues(earlier, earlier.producerIds) });
-  const context = { ...queueContext(served), security: served.security };
+  const context = queueContext(served);
   const node = served.with({ operations: new NodeOperations({ ...context, serving: served.serving }) });
   const halfMessages = makeHalfMessages(node);
   const routing = makeRouting(node);

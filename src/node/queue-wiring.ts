@@ -97,7 +97,9 @@ export function makeHalfMessages(
   return new NodeHalfMessages(context, parts.security.authorizer);
 }
 
-export function queueContext(parts: Needs<'queueEngine' | 'queueHoles' | 'queues' | 'memory'>): OperationContext {
+export function queueContext(
+  parts: Needs<'queueEngine' | 'queueHoles' | 'queues' | 'memory' | 'security'>,
+): OperationContext {
   const { clock, log, cron, disk, keyValues, random } = parts.options.ports;
   return {
     ...{ clock, log, cron, disk, keyValues, random },
@@ -106,6 +108,7 @@ export function queueContext(parts: Needs<'queueEngine' | 'queueHoles' | 'queues
     memory: parts.memory,
     engine: parts.queueEngine,
     holes: parts.queueHoles,
+    security: parts.security,
     queues: parts.queues,
     exchangeTargets: (topic) => parts.later.routing.deadLetterTargets(topic),
     commands: parts.commands(),

@@ -7,7 +7,8 @@ export interface ScheduleJson extends Omit<ScheduleStatus, 'message'> {
   readonly message: Pick<RecordJson, 'value' | 'headers'> | null;
 }
 
-export function scheduleJson({ message, ...status }: ScheduleStatus): ScheduleJson {
+export function scheduleJson(schedule: ScheduleStatus & { readonly author?: unknown }): ScheduleJson {
+  const { message, author: _author, ...status } = schedule;
   const headers = message?.headers.map(({ key, value }) => ({ key, value: bytesJson(value) })) ?? [];
   return { ...status, message: message && { value: bytesJson(message.value), headers } };
 }

@@ -12,7 +12,14 @@ import {
 } from '../../cluster/metadata/index.ts';
 import type { Acl, AclFilter } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
-import { Authorizer, canonicalHost, describeVerdict, parseSuperUsers, vhostQuestion } from '../../security/index.ts';
+import {
+  Authorizer,
+  canonicalHost,
+  describeVerdict,
+  parseSuperUsers,
+  RequestAccess,
+  vhostQuestion,
+} from '../../security/index.ts';
 import type { Principal } from '../../security/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
@@ -20,6 +27,8 @@ import { CliError, EXIT } from '../exit-code.ts';
 import { counted, table } from '../output.ts';
 import { aclsOf, filtersOf, RESOURCE_OPTIONS } from './acl-options.ts';
 import type { AclOptions } from './acl-options.ts';
+import { noteStoppedSchedules } from './stopped-schedules.ts';
+import type { AuthoredSchedule } from './stopped-schedules.ts';
 
 export async function aclAdd(context: CliContext, options: AclOptions): Promise<void> {
   const acls = aclsOf(options);
@@ -48,6 +57,43 @@ export async function aclRemove(context: CliContext, options: AclOptions): Promi
       'see `flotilla acl list`; prefix rules need --prefixed and deny rules need --deny',
     );
   await showAcls(context, acls, options.dryRun === true ? 'would remove' : 'removed');
+  await noteStoppedSchedules(context, {
+    isDryRun: options.dryRun === true,
+    concerns: (topic) => acls.some((acl) => acl.permission === 'allow' && matchesFilter(acl, aclsOnTopic(topic))),
+    stops: (schedules) => deniedWithout(context, acls, schedules),
+  });
+}
+
+function aclsOnTopic(name: string): AclFilter {
+  return {
+    resourceType: 'topic',
+    name,
+    pattern: 'match',
+    principal: null,
+    host: null,
+    operation: null,
+    permission: null,
+  };
+}
+
+/** Those whose author may send with the `removed` ACLs, and not without. The node that is asked may still have them. */
+async function deniedWithout(
+  context: CliContext,
+  removed: readonly Acl[],
+  schedules: readonly AuthoredSchedule[],
+): Promise<readonly AuthoredSchedule[]> {
+  const settings = await authorizerSettings(context);
+  const current = await describeAcls(context, [...new Set(schedules.map(({ topic }) => topic))].map(aclsOnTopic));
+  const before = new Map([...current, ...removed].map((acl) => [aclKey(acl), acl]));
+  const after = new Map(before);
+  for (const acl of removed) after.delete(aclKey(acl));
+  const maySendWith = (acls: ReadonlyMap<string, Acl>): ((schedule: AuthoredSchedule) => boolean) => {
+    const authorizer = new Authorizer(settings, () => acls, null);
+    return ({ author, topic }) =>
+      new RequestAccess(authorizer, author, '').withoutVhostGrants().allows('write', 'topic', topic);
+  };
+  const maySendAfter = maySendWith(after);
+  return schedules.filter(maySendWith(before)).filter((schedule) => !maySendAfter(schedule));
 }
 
 export async function aclList(context: CliContext, options: AclOptions): Promise<void> {

@@ -18,6 +18,7 @@ import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { wholeNumber } from '../option-values.ts';
 import { listing, printable } from '../output.ts';
+import { noteStoppedSchedules } from './stopped-schedules.ts';
 
 export interface PasswordOptions {
   readonly passwordFile?: string;
@@ -73,6 +74,11 @@ export async function userDelete(context: CliContext, name: string): Promise<voi
   await show(context, {
     value: { name },
     table: () => `deleted user ${printable(name)}; its ACLs are unchanged, except those on virtual hosts`,
+  });
+  await noteStoppedSchedules(context, {
+    concerns: () => true,
+    stops: async (schedules) =>
+      schedules.filter(({ author }) => author.isStoredUser && author.principal === `User:${name}`),
   });
 }
 

@@ -14,13 +14,16 @@ const DEFINITION = {
   headers: CONTENT.headers,
 } as const;
 
-/** A time of -1 means none. Without `hasContent`, the caller may not read the message. */
+/** A time of -1 means none. Without `hasContent`, the caller may not read the message. `author` is empty if there is none to show. */
 const SCHEDULES = struct('[]', {
   ...DEFINITION,
   hasContent: 'bool',
   nextRunAt: 'int64',
   lastRunAt: 'int64',
   problem: 'string?',
+  author: 'string tag 0',
+  authorHost: 'string tag 1',
+  authorIsStoredUser: 'bool tag 2 = false',
 });
 
 /** Creates or replaces a schedule, and returns it. */

@@ -1,7 +1,7 @@
 /** The queue operations of a node. None of them holds a timer or a file until it is used. */
 import type { Serving } from '../../cluster/serving/index.ts';
 import { RequestAccess } from '../../security/index.ts';
-import type { Caller, Security } from '../../security/index.ts';
+import type { Caller } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
 import type { Result, Source } from '../service/index.ts';
 import { Lookup } from './lookup/index.ts';
@@ -17,7 +17,6 @@ export interface Operations {
 }
 
 export interface NodeOperationsOptions extends OperationContext {
-  readonly security: Security;
   readonly serving: Serving;
 }
 
@@ -34,7 +33,7 @@ export class NodeOperations {
     for (const { service } of Object.values(TABLE)) if (service !== undefined) this.#instanceOf(service);
   }
 
-  get schedules(): Pick<NodeSchedules, 'ambiguousZones' | 'list' | 'usage'> {
+  get schedules(): Pick<NodeSchedules, 'ambiguousZones' | 'list' | 'revoked' | 'usage'> {
     return this.#instanceOf(NodeSchedules);
   }
 

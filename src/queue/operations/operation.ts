@@ -3,7 +3,7 @@ import type { StateMemory } from '../../cluster/memory/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { QueueHoles } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
-import type { Action, Operation as AclOperation, RequestAccess } from '../../security/index.ts';
+import type { Action, Caller, Operation as AclOperation, RequestAccess, Security } from '../../security/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
 import type { AdminContext, NodeQueues, QueueError, Result } from '../service/index.ts';
 
@@ -19,6 +19,7 @@ export interface OperationContext
   readonly queues: NodeQueues;
   /** The topics that a queue's dead-letter exchange can reach; null if it has none. */
   readonly exchangeTargets: (topic: string) => readonly string[] | null;
+  readonly security: Security;
 }
 
 /** Defines calls to leaders. Every node creates one instance at its start, however many operations name the class. */
@@ -46,6 +47,7 @@ export interface Call {
   readonly group: string;
   /** For permissions that depend on what the operation finds. Null: the node itself is the caller. */
   readonly access: RequestAccess | null;
+  readonly caller: Caller | null;
 }
 
 export interface Audit<Input, Output> {

@@ -81,7 +81,7 @@ export async function runOperation(
     (access && authorize(access, invocation)) ?? (client?.evenIfFenced === false ? client.serving.queueRefusal : null);
   const topic = refusal ?? topicOf(context, invocation);
   if (topic.kind === 'error') return topic.code === 'not-found' ? (client?.serving.absenceRefusal ?? topic) : topic;
-  const call: Call = { context, topic: topic.value, group, access };
+  const call: Call = { context, topic: topic.value, group, access, caller: client?.caller ?? null };
   const invalid = operation.check?.(call, input) ?? null;
   if (invalid !== null) return invalid;
   const result = await operation.run(call, input, service);

@@ -405,7 +405,13 @@ function backups(node: ObservedNode): readonly Result[] {
 
 function schedules({ operations }: ObservedNode): readonly Result[] {
   const problems = operations.schedules.ambiguousZones();
-  return problems.length === 0 ? [] : [warning(listed(problems), 'set each schedule again with an IANA time zone')];
+  const revoked = operations.schedules.revoked();
+  return [
+    ...(problems.length === 0 ? [] : [warning(listed(problems), 'set each schedule again with an IANA time zone')]),
+    ...(revoked.length === 0
+      ? []
+      : [warning(listed(revoked), 'use `flotilla schedule set` or `flotilla schedule delete`')]),
+  ];
 }
 
 export function checkNode(

@@ -11,14 +11,17 @@ import {
   SCHEDULE_LIMITS,
 } from '../../../message/index.ts';
 import type { ScheduleDefinition, ScheduleMessage, ScheduleStatus } from '../../../message/index.ts';
+import type { Caller } from '../../../security/index.ts';
 import type { QueueLeader } from '../../engine/index.ts';
 import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { LeaderCall, PartitionRef, QueueError, Result } from '../../service/index.ts';
 import type { Call, Operation, OperationContext } from '../operation.ts';
+import { authorOf } from './author.ts';
 import { RelayTarget } from './relay-target.ts';
 import type { RelayCall } from './run-relay.ts';
 import { ScheduleMemory } from './schedule-memory.ts';
 import { Scheduler } from './scheduler.ts';
+import type { AuthoredDefinition, AuthoredStatus } from './scheduler.ts';
 
 /** `missed` comes from the wire. */
 export type ScheduleRequest = Omit<ScheduleDefinition, 'missed'> & { readonly missed: string };
@@ -26,7 +29,7 @@ export type ScheduleRequest = Omit<ScheduleDefinition, 'missed'> & { readonly mi
 export interface ScheduleUsage {
   readonly topic: string;
   readonly schedules: number;
-  /** Schedules whose due run is refused. */
+  /** Schedules whose due run is refused, or whose author may not send. */
   readonly blocked: number;
   /** Enqueued in this term. */
   readonly runs: number;
@@ -55,9 +58,9 @@ export class NodeSchedules {
   readonly #schedulers = new Map<QueueLeader, Scheduler>();
   readonly #memory: ScheduleMemory;
   readonly #relay: RelayCall;
-  readonly #set: LeaderCall<ScheduleDefinition, ScheduleStatus>;
+  readonly #set: LeaderCall<AuthoredDefinition, ScheduleStatus>;
   readonly #delete: LeaderCall<string, boolean>;
-  readonly #list: LeaderCall<boolean, readonly ScheduleStatus[]>;
+  readonly #list: LeaderCall<boolean, readonly AuthoredStatus[]>;
 
   constructor(context: OperationContext) {
     this.#context = context;
@@ -76,9 +79,10 @@ export class NodeSchedules {
     context.engine.onLeader((leader) => void (leader.partition.id.index > 0 || isUnused(leader) || this.#of(leader)));
   }
 
-  async set(topic: Topic, schedule: ScheduleRequest): Promise<Result<ScheduleStatus>> {
+  async set(topic: Topic, schedule: ScheduleRequest, caller: Caller | null): Promise<Result<ScheduleStatus>> {
     const definition = this.#checked(topic, schedule);
-    return definition.kind === 'ok' ? this.#set(home(topic), definition.value) : definition;
+    if (definition.kind === 'error') return definition;
+    return this.#set(home(topic), { ...definition.value, author: authorOf(this.#context, caller) });
   }
 
   delete(topic: Topic, name: string): Promise<Result<boolean>> {
@@ -86,12 +90,16 @@ export class NodeSchedules {
   }
 
   /** It authorizes nothing. */
-  list(topic: Topic, withMessages: boolean, timeoutMs?: number): Promise<Result<readonly ScheduleStatus[]>> {
+  list(topic: Topic, withMessages: boolean, timeoutMs?: number): Promise<Result<readonly AuthoredStatus[]>> {
     return this.#list(home(topic), withMessages, timeoutMs);
   }
 
   ambiguousZones(): readonly string[] {
     return [...this.#schedulers.values()].flatMap((each) => (each.leader.closed ? [] : each.ambiguousZones()));
+  }
+
+  revoked(): readonly string[] {
+    return [...this.#schedulers.values()].flatMap((each) => (each.leader.closed ? [] : each.revoked()));
   }
 
   /** Of the queues whose schedules this node runs. */
@@ -145,13 +153,16 @@ function plainTopic({ topic }: Call): QueueError | null {
   );
 }
 
-/** By name. Their messages need READ. */
-export const listSchedules: Operation<undefined, readonly ScheduleStatus[], NodeSchedules> = {
+/** By name. Their messages need READ, and their authors the permission that lists ACLs. */
+export const listSchedules: Operation<undefined, readonly AuthoredStatus[], NodeSchedules> = {
   permission: { topic: 'describe', withoutVhostGrants: true },
   check: plainTopic,
   service: NodeSchedules,
-  run: ({ topic, access }, _input, schedules) =>
-    schedules.list(topic, access?.allows('read', 'topic', topic.name) !== false),
+  async run({ topic, access }, _input, schedules) {
+    const listed = await schedules.list(topic, access?.allows('read', 'topic', topic.name) !== false);
+    if (listed.kind === 'error' || access?.allows('describe', 'cluster') !== false) return listed;
+    return ok(listed.value.map(({ author: _author, ...status }) => status));
+  },
   audit: null,
 };
 
@@ -160,7 +171,7 @@ export const setSchedule: Operation<ScheduleRequest, ScheduleStatus, NodeSchedul
   permission: { topic: 'write', withoutVhostGrants: true },
   check: (call, { name }) => plainTopic(call) ?? invalid(invalidScheduleName(name)),
   service: NodeSchedules,
-  run: ({ topic }, schedule, schedules) => schedules.set(topic, schedule),
+  run: ({ topic, caller }, schedule, schedules) => schedules.set(topic, schedule, caller),
   audit: { change: ({ name }) => `set schedule ${name} of` },
 };
 

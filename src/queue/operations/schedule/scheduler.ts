@@ -10,7 +10,7 @@ import { buildBatch } from '../../../../storage/batch/index.ts';
 import type { Timer } from '../../../../storage/index.ts';
 import { partitionOfKey } from '../../../kafka-wire/index.ts';
 import { partitionKey, runHeaders, SCHEDULE_LIMITS } from '../../../message/index.ts';
-import type { ScheduleDefinition, ScheduleStatus, ScheduleTiming } from '../../../message/index.ts';
+import type { ScheduleAuthor, ScheduleDefinition, ScheduleStatus, ScheduleTiming } from '../../../message/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Timetable } from '../../../platform/ports/index.ts';
 import { bytesMaxOf, LAST_RUN_NOTE, lastRunOf, SCHEDULE_NOTE } from '../../engine/index.ts';
@@ -19,6 +19,7 @@ import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { QueueError, Result } from '../../service/index.ts';
 import type { OperationContext } from '../operation.ts';
 import { appendRun } from './append-run.ts';
+import { refuseAuthor } from './author.ts';
 import { intervalTimetable, nextRun } from './next-run.ts';
 import type { NextRun } from './next-run.ts';
 import { RunRelay } from './run-relay.ts';
@@ -36,7 +37,12 @@ const RETRY_GAP_MS = 20;
 /** Bounds the cron arithmetic of one turn. */
 const ROUND_RUNS_MAX = 32;
 
-export type SchedulerPorts = Pick<OperationContext, 'clock' | 'log' | 'cron' | 'image'>;
+export type SchedulerPorts = Pick<OperationContext, 'clock' | 'log' | 'cron' | 'image' | 'security'>;
+
+/** The author is absent if there is none, or the caller may not see it. */
+export type AuthoredStatus = ScheduleStatus & { readonly author?: ScheduleAuthor };
+/** The author is absent if the node that the client asked is of release 0.8.0. */
+export type AuthoredDefinition = ScheduleDefinition & { readonly author?: ScheduleAuthor | null };
 
 interface Entry {
   readonly schedule: StoredSchedule;
@@ -98,7 +104,7 @@ export class Scheduler {
   }
 
   get counts(): { readonly schedules: number; readonly blocked: number } {
-    const blocked = [...this.#entries.values()].filter(({ problem }) => problem !== null).length;
+    const blocked = [...this.#entries.values()].filter((entry) => this.#problemOf(entry) !== null).length;
     return { schedules: this.#entries.size, blocked };
   }
 
@@ -116,17 +122,32 @@ export class Scheduler {
     });
   }
 
-  async list(withMessages: boolean): Promise<Result<readonly ScheduleStatus[]>> {
+  /** One sentence for each schedule whose author may not send. */
+  revoked(): readonly string[] {
+    return [...this.#entries.values()].flatMap((entry) => {
+      const reason = this.#refuseAuthor(entry);
+      return reason === null
+        ? []
+        : `schedule ${entry.schedule.name} of ${this.leader.partition.id.topic} is blocked: ${reason}`;
+    });
+  }
+
+  async list(withMessages: boolean): Promise<Result<readonly AuthoredStatus[]>> {
     await this.#loaded;
     if (this.leader.closed) return LEADERSHIP_LOST;
     const entries = [...this.#entries.values()].sort((left, right) =>
       left.schedule.name < right.schedule.name ? -1 : 1,
     );
-    return ok(entries.map((entry) => statusOf(entry, withMessages)));
+    return ok(
+      entries.map((entry) => {
+        const { author } = entry.schedule;
+        return { ...statusOf(entry, withMessages), problem: this.#problemOf(entry), ...(author && { author }) };
+      }),
+    );
   }
 
   /** A definition with the same timing keeps its place, so an application may set its schedules at every start. */
-  set(definition: ScheduleDefinition, memory: ScheduleMemory): Promise<Result<ScheduleStatus>> {
+  set(definition: AuthoredDefinition, memory: ScheduleMemory): Promise<Result<ScheduleStatus>> {
     return this.#inTurn(async () => {
       const { name } = definition;
       const now = this.#now();
@@ -138,7 +159,7 @@ export class Scheduler {
           `timeZone: "${definition.timeZone}" would mean ${abbreviation.zone}; use an IANA name such as ${abbreviation.other}`,
         );
       const since = before !== undefined && isSameTiming(before, definition) ? before.since : now;
-      const note = encodeSchedule({ ...definition, since });
+      const note = encodeSchedule({ ...definition, since, author: definition.author ?? null });
       const schedule = decodeSchedule(name, note);
       const timetable = await this.#compile(schedule);
       if ('kind' in timetable) return timetable;
@@ -163,6 +184,23 @@ export class Scheduler {
 
   #now(): number {
     return Math.floor(this.#ports.clock.wallNow());
+  }
+
+  #refuseAuthor({ schedule }: Entry): string | null {
+    return refuseAuthor(this.#ports, schedule.author, this.leader.partition.id.topic);
+  }
+
+  #problemOf(entry: Entry): string | null {
+    return this.#refuseAuthor(entry) ?? entry.problem;
+  }
+
+  /** If its author may not send, or the node cannot tell yet, the schedule is tried again later. */
+  #admit(entry: Entry): boolean {
+    const reason = this.#refuseAuthor(entry);
+    if (reason === null && (entry.schedule.author === null || this.#ports.security.isReady())) return true;
+    entry.wakeAt = this.#now() + SLEEP_MS_MAX;
+    if (reason !== null) this.#block(entry, reason);
+    return false;
   }
 
   #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
@@ -255,6 +293,7 @@ export class Scheduler {
     if (this.leader.closed) return;
     const entries = this.#runnable(this.#now()).sort((left, right) => left.wakeAt - right.wakeAt);
     const due = entries.slice(0, ROUND_RUNS_MAX).flatMap((entry): DueRun[] => {
+      if (!this.#admit(entry)) return [];
       const [run, now] = [this.#plan(entry), this.#now()];
       if (run === null || run.time > now) return [];
       return [{ entry, run, partition: this.#partitionOf(entry), batch: runBatch(entry.schedule, run.time, now) }];
@@ -309,6 +348,6 @@ export class Scheduler {
 }
 
 function statusOf({ schedule, nextRunAt, lastRunAt, problem }: Entry, withMessage: boolean): ScheduleStatus {
-  const { since: _since, value, headers, ...definition } = schedule;
+  const { since: _since, author: _author, value, headers, ...definition } = schedule;
   return { ...definition, nextRunAt, lastRunAt, problem, message: withMessage ? { value, headers } : null };
 }

@@ -1,12 +1,14 @@
 /** A schedule as its note stores it. The order of the fields in `encodeSchedule` is the stored format. */
 import { present } from '../../../../raft/index.ts';
 import { MISSED_POLICIES } from '../../../message/index.ts';
-import type { ScheduleDefinition } from '../../../message/index.ts';
+import type { ScheduleAuthor, ScheduleDefinition } from '../../../message/index.ts';
 import { Decoder, Encoder } from '../../engine/index-store/index.ts';
 
 export interface StoredSchedule extends ScheduleDefinition {
   /** When its timing was set. No run is due at or before this time. */
   readonly since: number;
+  /** Null if it was set below feature level 9. */
+  readonly author: ScheduleAuthor | null;
 }
 
 export function encodeSchedule(schedule: StoredSchedule): Uint8Array {
@@ -26,6 +28,11 @@ export function encodeSchedule(schedule: StoredSchedule): Uint8Array {
     encoder.text(key);
     optional(value);
   }
+  if (schedule.author !== null) {
+    encoder.text(schedule.author.principal);
+    encoder.text(schedule.author.host);
+    encoder.number(Number(schedule.author.isStoredUser));
+  }
   return Uint8Array.from(encoder.finish());
 }
 
@@ -42,5 +49,12 @@ export function decodeSchedule(name: string, note: Uint8Array): StoredSchedule {
     missed: present(MISSED_POLICIES[decoder.number()], 'a policy for missed runs'),
     value: optional(),
     headers: decoder.list(() => ({ key: decoder.text(), value: optional() })),
+    author: decoder.done
+      ? null
+      : {
+          principal: decoder.text() as ScheduleAuthor['principal'],
+          host: decoder.text(),
+          isStoredUser: decoder.number() === 1,
+        },
   };
 }

@@ -1,7 +1,7 @@
 /** ScheduleSet, ScheduleDelete and ScheduleList: each request is one queue operation. */
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../../kafka-wire/index.ts';
-import type { ScheduleStatus } from '../../../../message/index.ts';
+import type { ScheduleAuthor, ScheduleStatus } from '../../../../message/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { NO_ERROR, statusOf } from './queue-responses.ts';
@@ -9,7 +9,8 @@ import type { QueueBroker } from './queue-responses.ts';
 
 type WireSchedule = Decoded<typeof API_TABLE.scheduleList.schema.response>['schedules'][number];
 
-function onWire({ everyMs, nextRunAt, lastRunAt, message, ...rest }: ScheduleStatus): WireSchedule {
+function onWire(status: ScheduleStatus & { readonly author?: ScheduleAuthor }): WireSchedule {
+  const { everyMs, nextRunAt, lastRunAt, message, author, ...rest } = status;
   const times = { everyMs: everyMs ?? -1, nextRunAt: nextRunAt ?? -1, lastRunAt: lastRunAt ?? -1 };
   return {
     ...rest,
@@ -17,6 +18,9 @@ function onWire({ everyMs, nextRunAt, lastRunAt, message, ...rest }: ScheduleSta
     value: message?.value ?? null,
     headers: message?.headers ?? [],
     hasContent: message !== null,
+    author: author?.principal ?? '',
+    authorHost: author?.host ?? '',
+    authorIsStoredUser: author?.isStoredUser ?? false,
   };
 }
 
