@@ -22,9 +22,14 @@ export function produceRequest(
   acks: keyof typeof ACKS,
   timeoutMs: number,
 ): Encodable<typeof API_TABLE.produce.schema.request> {
-  const topics = new Map<string, { readonly index: number; readonly records: Uint8Array }[]>();
+  const topics = new Map<
+    string,
+    { readonly index: number; readonly records: Uint8Array; readonly placedAmong: number }[]
+  >();
   for (const { queue, batch } of sent) {
-    const entry = { index: queue.index, records: batch.bytes ?? new Uint8Array(0) };
+    let placedAmong = 0;
+    for (const { record } of batch.records) placedAmong ||= record.placedAmong ?? 0;
+    const entry = { index: queue.index, records: batch.bytes ?? new Uint8Array(0), placedAmong };
     const entries = topics.get(queue.topic);
     if (entries === undefined) topics.set(queue.topic, [entry]);
     else entries.push(entry);

@@ -30,8 +30,11 @@ export interface Delivery {
 /** What becomes of one record. */
 export type Delivered = (result: Delivery | ClientError) => void;
 
+/** `placedAmong` is the partition count by which its key was placed, or 0. */
+type PlacedRecord = NewRecord & { readonly placedAmong?: number };
+
 interface OpenRecord {
-  readonly record: NewRecord;
+  readonly record: PlacedRecord;
   /** Clock time after which it is given up. */
   readonly deadline: number;
   readonly delivered: Delivered;
@@ -132,7 +135,7 @@ export class PartitionQueue {
   }
 
   /** True when a batch became full. `size` as {@link recordSize}. */
-  push(record: NewRecord, size: number, deadline: number, bytesMax: number, delivered: Delivered): boolean {
+  push(record: PlacedRecord, size: number, deadline: number, bytesMax: number, delivered: Delivered): boolean {
     const full = this.#open.length > 0 && this.#openSize + size > Math.min(bytesMax, this.#bytesMax);
     if (full) this.#seal();
     this.#open.push({ record, deadline, delivered });

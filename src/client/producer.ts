@@ -17,7 +17,7 @@
 import { millis } from '../../raft/index.ts';
 import type { Timer } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
-import { lacksEarlierBatch, partitionKey, readBatchFit } from '../message/index.ts';
+import { KeyPlacement, lacksEarlierBatch, partitionKey, readBatchFit } from '../message/index.ts';
 import type { BatchFit } from '../message/index.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { Deadlines } from './deadlines.ts';
@@ -77,6 +77,25 @@ const SEQUENCE_FAULTS: readonly number[] = [
   errorCode('UNKNOWN_PRODUCER_ID'),
 ];
 
+/** An ordered queue has more partitions than a record's key was placed among. The record is placed again, and no caller sees this. */
+class StaleCount extends ClientError {
+  readonly count: number;
+
+  constructor(count: number, { message }: ClientError) {
+    super('refused', message);
+    this.count = count;
+  }
+}
+
+/** A record on its way into a partition's queue. */
+interface Unplaced {
+  readonly record: OutgoingRecord;
+  readonly size: number;
+  readonly deadline: number;
+  /** Null until it is placed. */
+  queue: PartitionQueue | null;
+}
+
 interface Refused {
   readonly answer: PartitionAnswer;
   readonly fit: BatchFit | null;
@@ -103,10 +122,17 @@ function split(queue: PartitionQueue, batch: ProducerBatch, { answer, fit, error
   return true;
 }
 
+/** Hands back the records that were placed by key. The leader checks for duplicates first, so no batch from this one on is stored. */
+function withdraw(queue: PartitionQueue, batch: ProducerBatch, error: StaleCount): void {
+  queue.renumber(batch, error, true);
+  queue.refuse(batch, (index) => (batch.records[index]?.record.placedAmong ?? 0) > 0, error);
+}
+
 export class Producer {
   readonly #client: KafkaClient;
   readonly #options: Required<ProducerOptions>;
   readonly #partitioner: Partitioner;
+  readonly #placement = new KeyPlacement();
   readonly #queues = new Set<PartitionQueue>();
   readonly #search: TopicSearch;
   readonly #deadlines: Deadlines;
@@ -180,17 +206,14 @@ export class Producer {
     const { topic } = record;
     const now = this.#client.ports.clock.now();
     const deadline = now + this.#options.deliveryTimeoutMs;
-    let queue: PartitionQueue | null = null;
+    const unplaced: Unplaced = { record, size, deadline, queue: null };
     const pending = this.#deadlines.start(() => {
       const error = this.#search.lastError(topic);
-      if (error === undefined && queue !== null) this.#expireUnsent(queue, deadline);
-      settled(error ?? this.#timedOut(queue));
+      if (error === undefined && unplaced.queue !== null) this.#expireUnsent(unplaced.queue, deadline);
+      settled(error ?? this.#timedOut(unplaced.queue));
     }, now);
-    if (this.#search.isOver(topic, record.partition ?? 0)) queue = this.#place(record, size, deadline, settled);
-    else {
-      const place = (): void => void (queue = this.#place(record, size, deadline, settled));
-      this.#search.wait(topic, { deadline, place, failed: settled });
-    }
+    if (this.#search.isOver(topic, record.partition ?? 0)) this.#place(unplaced, settled);
+    else this.#search.wait(topic, { deadline, place: () => this.#place(unplaced, settled), failed: settled });
   }
 
   /** Resolves when fewer bytes than the buffer's bound wait. */
@@ -245,25 +268,46 @@ export class Producer {
   }
 
   /**
-   * A record is never placed again. If its topic is recreated without that partition, it times out: a lagging node can report the old
-   * topic, so sending it elsewhere could store it twice.
+   * A record is placed again only if an ordered queue has grown. If its topic is recreated without that partition, it times out: a
+   * lagging node can report the old topic, so sending it elsewhere could store it twice.
    */
-  #place(record: OutgoingRecord, size: number, deadline: number, delivered: Delivered): PartitionQueue | null {
-    const count = this.#client.metadata.topics.get(record.topic)?.partitions.length ?? 0;
-    const index =
-      record.partition ?? (count === 0 ? 0 : this.#partitioner.choose(record.topic, count, partitionKey(record), size));
-    if (this.#closed !== null || index >= count) {
-      delivered(this.#closed ?? refusal(3, `partition ${index} of topic ${record.topic}, which has ${count}`));
-      return null;
-    }
-    const queue = this.#queueOf(record.topic, index);
-    const { clock } = this.#client.ports;
-    const { key, value, headers = NO_HEADERS, timestamp = clock.wallNow() } = record;
-    const stamped = { key, value, headers, timestamp };
+  #place(unplaced: Unplaced, delivered: Delivered): void {
+    const { record, size, deadline } = unplaced;
+    const { topic } = record;
+    const known = this.#client.metadata.topics.get(topic);
+    const count = known?.partitions.length ?? 0;
+    if (known === undefined || (record.partition ?? 0) >= count)
+      return delivered(
+        this.#closed ?? refusal(3, `partition ${record.partition ?? 0} of topic ${topic}, which has ${count}`),
+      );
+    const key = record.partition === undefined ? partitionKey(record) : null;
+    // With acks=0, no refusal would arrive.
+    if (key === null || this.#options.acks === 0)
+      return this.#enqueue(
+        unplaced,
+        record.partition ?? this.#partitioner.choose(topic, count, key, size),
+        0,
+        delivered,
+      );
+    this.#placement.send(`${topic} ${known.id}`, count, (placedAmong, done) => {
+      const settled: Delivered = (result) => {
+        if (result instanceof StaleCount) return done(result.count);
+        done(null);
+        delivered(result);
+      };
+      if (this.#isStrict && deadline <= this.#client.ports.clock.now()) return settled(this.#timedOut(unplaced.queue));
+      this.#enqueue(unplaced, this.#partitioner.choose(topic, placedAmong, key, size), placedAmong, settled);
+    });
+  }
+
+  #enqueue(unplaced: Unplaced, index: number, placedAmong: number, delivered: Delivered): void {
+    if (this.#closed !== null) return delivered(this.#closed);
+    const { record, size, deadline } = unplaced;
+    const queue = (unplaced.queue = this.#queueOf(record.topic, index));
+    const { key, value, headers = NO_HEADERS, timestamp = this.#client.ports.clock.wallNow() } = record;
+    const stamped = { key, value, headers, timestamp, placedAmong };
     queue.compressWith(record.compression ?? 'none');
-    const full = queue.push(stamped, size, deadline, this.#options.batchBytesMax, delivered);
-    this.#schedule(full);
-    return queue;
+    this.#schedule(queue.push(stamped, size, deadline, this.#options.batchBytesMax, delivered));
   }
 
   #queueOf(topic: string, index: number): PartitionQueue {
@@ -432,7 +476,9 @@ export class Producer {
     const error = refusal(answer.errorCode, `produce to ${queue.topic}-${queue.index}`, reason);
     const followsAnother = queue.hasGap || !queue.isOldest(batch);
     const isOutOfSequence = SEQUENCE_FAULTS.includes(answer.errorCode);
-    if (isOutOfSequence && (followsAnother || batch.wasPipelined === true)) queue.fail(batch, error);
+    if (answer.partitionCount > 0 && followsAnother) queue.fail(batch, error);
+    else if (answer.partitionCount > 0) withdraw(queue, batch, new StaleCount(answer.partitionCount, error));
+    else if (isOutOfSequence && (followsAnother || batch.wasPipelined === true)) queue.fail(batch, error);
     else if (isOutOfSequence && (!batch.inDoubt || lacksEarlierBatch(reason)))
       queue.renumber(batch, error, lacksEarlierBatch(reason));
     else if (error.retriable || !this.#options.splitsBatches) return this.#onError(queue, batch, error);

@@ -114,3 +114,4 @@ export type {
   ScheduleStatus,
   ScheduleTiming,
 } from './schedule.ts';
+export { KeyPlacement } from './key-placement.ts';

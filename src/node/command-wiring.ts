@@ -2,7 +2,7 @@
 import { millis, present } from '../../raft/index.ts';
 import type { Millis, NodeId } from '../../raft/index.ts';
 import { awaitingNodes, Controller, ControllerClient } from '../cluster/controller/index.ts';
-import type { BrokerLife, CommandPort } from '../cluster/controller/index.ts';
+import type { BrokerLife, CommandPort, Outcome } from '../cluster/controller/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import { checkingNodes, emptyImage, hasReachedFloor } from '../cluster/metadata/index.ts';
 import { CLIENT_SETTINGS, REQUEST_TIMEOUT } from '../partition/index.ts';
@@ -55,10 +55,14 @@ export function commandPort(parts: Needs): CommandPort {
   };
   const direct = awaitingNodes(once, parts.options.ports.clock);
   return {
-    submit: (command, timeout) =>
-      command.kind === 'elect-leaders' && command.election === 'unclean'
-        ? waitForChecks(parts, timeout).then((left) => direct.submit(command, left))
-        : parts.later.queues.forwardingWait.submit(direct, command, timeout),
+    submit(command, timeout) {
+      if (command.kind === 'elect-leaders' && command.election === 'unclean')
+        return waitForChecks(parts, timeout).then((left) => direct.submit(command, left));
+      const { growthCheck, forwardingWait } = parts.later.queues;
+      return command.kind === 'create-partitions'
+        ? (growthCheck.submit(direct, command, timeout) as Promise<Outcome<typeof command>>)
+        : forwardingWait.submit(direct, command, timeout);
+    },
   };
 }
 

@@ -28,6 +28,8 @@ export type PartitionRefusal =
   | { readonly kind: 'queue-full'; readonly reason: string; readonly fit: BatchFit | null }
   /** The state that the batch would add does not fit into the node's memory. */
   | { readonly kind: 'no-memory'; readonly reason: string }
+  /** Its sender placed keys among fewer partitions than this ordered queue has. */
+  | { readonly kind: 'stale-partition-count'; readonly reason: string; readonly partitions: number }
   /** A mirror or a restore is importing the topic. */
   | { readonly kind: 'read-only'; readonly reason: string }
   | { readonly kind: 'out-of-order-sequence'; readonly reason: string }

@@ -1,4 +1,4 @@
-/** An operator takes a user's read permission away and gives it back, while that user consumes over AMQP, STOMP and HTTP. */
+/** An operator takes a user's permissions away and gives them back, while that user consumes over three protocols and has a schedule. */
 import { encodeAcl, encodeAclFilter } from '../../../src/cluster/metadata/index.ts';
 import type { Acl } from '../../../src/cluster/metadata/index.ts';
 import { API_TABLE } from '../../../src/kafka-wire/index.ts';
@@ -20,6 +20,8 @@ const [READER, PASSWORD] = ['reader', 'reader-password'];
 const GRACE_MS = 1000;
 const LOOK_MS = 50;
 const REVOKED_MS = 2500;
+
+const scheduledQueue = ({ name }: ScenarioContext): string => `${name}-scheduled`;
 
 /** Consumes until the node refuses. `onMessage` gets each body, and the function that acknowledges it. */
 type Read<Client> = (client: Client, onMessage: (body: Buffer, ack: (() => void) | null) => void) => Promise<unknown>;
@@ -54,7 +56,11 @@ async function operate(context: ScenarioContext, user: User): Promise<void> {
   const { kafka } = connectNatively(context, user);
   const resource = { resourceType: 'topic', name: context.name, pattern: 'literal' } as const;
   const acl: Acl = { ...resource, principal: `User:${READER}`, host: '*', operation: 'read', permission: 'allow' };
-  const acls = [acl, { ...acl, name: `exchange:amq.topic:${context.name}.granted` }];
+  const acls = [
+    acl,
+    { ...acl, name: `exchange:amq.topic:${context.name}.granted` },
+    { ...acl, name: scheduledQueue(context), operation: 'write' } as const,
+  ];
   const creations = acls.map(encodeAcl).map((each) => ({ ...each, resourcePatternType: each.patternType }));
   while (context.isBusy()) {
     await orClientError(kafka.any(API_TABLE.createAcls.schema, { creations }));
@@ -175,6 +181,28 @@ async function readTopics(context: ScenarioContext, user: User, revocations: Rev
   }
 }
 
+/** Sets a schedule as the user, and then watches the runs that each leader counts. */
+async function schedule(context: ScenarioContext, user: User, revocations: Revocations): Promise<void> {
+  const { stage, ledger, health } = context;
+  const topic = scheduledQueue(context);
+  for (let isSet = false; !isSet && context.isBusy(); await user.pause(200)) {
+    const client = await user.connect(() => new HttpClient(), 'http', 1 + user.random.below(stage.nodes));
+    client.headers = { authorization: `Basic ${btoa(`${READER}:${PASSWORD}`)}` };
+    const put = client.request('PUT', `/queues/${topic}/schedules/tick`, { every: '1s', value: 'tick' });
+    await untilClosed(put.then(({ status }) => (isSet = status === 200)));
+    client.destroy();
+  }
+  for (const runsAt = new Map<number, number>(); context.isBusy(); await user.sleep(LOOK_MS))
+    for (const node of stage.cluster.numbers()) {
+      const usage = stage.cluster.node(node)?.node.operations.schedules.usage();
+      const [runs, since] = [usage?.find((each) => each.topic === topic)?.runs ?? 0, revocations.since(node)];
+      // A fault can delay the commit of a run that was allowed.
+      if (runs > (runsAt.get(node) ?? 0) && ledger.now() - since > GRACE_MS && health.isCalm(since, ledger.now()))
+        ledger.report('A9', `node ${node} sent a run of ${topic} after it revoked the author's write permission`);
+      runsAt.set(node, runs);
+    }
+}
+
 /** All other clients of the seed are anonymous, and may do everything. */
 export const revocation: Scenario = {
   protocols: ['amqp', 'stomp'],
@@ -187,6 +215,7 @@ export const revocation: Scenario = {
   async start(context) {
     const { name, ledger, lockMs } = context;
     await createQueue(context, name, { 'queue.lock.ms': lockMs });
+    await createQueue(context, scheduledQueue(context));
     const shared = { queue: ledger.queue(name), revocations: new Revocations(context) };
     const plan = { topic: name, everyMs: 200, next: () => ({ to: [shared.queue] }) };
     context.task('producer', (user) => produceOverHttp(context, user, plan));
@@ -195,6 +224,7 @@ export const revocation: Scenario = {
     startReader(context, shared, 'amqp', (user) => new AmqpClient(user.ports.clock), readOverAmqp(name));
     startReader(context, shared, 'stomp', () => new StompClient(), readOverStomp(name));
     startReader(context, shared, 'http', () => new HttpClient(), readOverHttp(name));
+    context.spawn('author', (user) => schedule(context, user, shared.revocations));
     context.spawn('topic-publisher', (user) => publishToTopics(context, user));
     context.spawn('topic-reader', (user) => readTopics(context, user, shared.revocations));
     context.spawn('finisher', async (user) => {

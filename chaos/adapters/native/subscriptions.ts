@@ -1,6 +1,6 @@
 /**
  * Topics with subscriptions. One group has another filter on each of two topics, a second group unsubscribes and subscribes again with
- * other filters, and one topic gains partitions.
+ * other filters, and one topic gains partitions. So does an ordered queue.
  */
 import type { SubscribeOptions } from '../../../src/client/api/jobs/queue-types.ts';
 import { AdminClient, ClientError, QueueAdmin } from '../../../src/client/index.ts';
@@ -12,6 +12,7 @@ import type { SendPlan } from '../programs/index.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 import type { User } from '../user.ts';
 import { connectNatively, insist, orClientError, produceNatively, workNatively } from './clients.ts';
+import { growOrderedQueue } from './ordered-growth.ts';
 
 type Tag = 'a' | 'b';
 
@@ -99,5 +100,6 @@ export const nativeSubscriptions: Scenario = {
     context.task('users', (user) => produceOverHttp(context, user, planFor(users, 'b'), 'fanout'));
     context.spawn('passing', (user) => comeAndGo(context, user, orders, passing, wants));
     context.task('grower', (user) => grow(context, user, user.pick(orders, users)));
+    await growOrderedQueue(context);
   },
 };

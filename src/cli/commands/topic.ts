@@ -298,9 +298,10 @@ export async function alterTopic(context: CliContext, name: string, options: Alt
   await requireConfigs(changes.map(({ key }) => key));
   await context.access.requireTopic(name);
   const { admin } = context.access;
+  // A config may allow the growth, which cannot be undone.
+  if (changes.length > 0) await admin.alterConfigs({ kind: 'topic', name }, changes);
   if (options.partitions !== undefined)
     await admin.createPartitions(name, options.partitions, (text) => context.note(`flotilla: warning: ${text}`));
-  if (changes.length > 0) await admin.alterConfigs({ kind: 'topic', name }, changes);
   const value = {
     topic: name,
     partitions: options.partitions ?? null,

@@ -174,6 +174,8 @@ export {
 } from './forwarding-topics.ts';
 export {
   durationsOf,
+  ALLOW_REORDER,
+  configAboveLevel,
   invalidQueueConfigs,
   isTraced,
   isTransient,
@@ -213,7 +215,7 @@ export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from '.
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
 export { ID_MARGINS, isTermJump, skipSchemaIds, TERM_JUMP } from './id-margins.ts';
 export { metadataClock } from './metadata-clock.ts';
-export { growthWarning } from './queue-order.ts';
+export { growthWarning, orderOf } from './queue-order.ts';
 export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
 export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './config-layers.ts';
 export type { LayeredConfigs } from './config-layers.ts';

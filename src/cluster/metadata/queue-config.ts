@@ -7,6 +7,7 @@ import {
   DURATION_MAX_MS,
 } from '../../message/index.ts';
 import type { Filter, InvalidFilter } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { millisecondsOrNull } from '../../platform/units/index.ts';
 import { INT32_MAX, listOf, LONG_MAX } from './config-definition.ts';
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
@@ -16,6 +17,7 @@ import { invalidTopicName } from './topic-name.ts';
 export const QUEUE_MODE = 'queue.mode';
 export const RESTRICTED_TARGETS = 'queue.restricted.targets';
 export const TRANSIENT = 'queue.transient';
+export const ALLOW_REORDER = 'queue.growth.allow.reorder';
 export type QueueMode = 'queue' | 'subscriptions';
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -187,6 +189,12 @@ export const QUEUE_CONFIGS: readonly ConfigDefinition[] = [
   ),
   config('queue.forward.topic', topicName, '', 'Forward due messages to this topic instead of delivering them.'),
   config(
+    ALLOW_REORDER,
+    { kind: 'boolean' },
+    'false',
+    'Allow adding partitions while ordered messages are unfinished. New messages can then overtake them.',
+  ),
+  config(
     'queue.max.bytes',
     limit,
     '-1',
@@ -238,6 +246,13 @@ export function isTransient(topic: Pick<Topic, 'configs'> | undefined): boolean 
 
 export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
   return topic?.configs.get('queue.trace') === 'true';
+}
+
+/** Why a node at this feature level would ignore one of a topic's configs; null if none would. */
+export function configAboveLevel(configs: ReadonlyMap<string, string>, featureLevel: number): string | null {
+  return configs.has(ALLOW_REORDER) && featureLevel < FeatureLevel.V9
+    ? `${ALLOW_REORDER} needs feature level ${FeatureLevel.V9}: run \`flotilla cluster upgrade\` first`
+    : null;
 }
 
 /** Checks the rules that involve several configs of a topic. Returns the reason if one is broken. */

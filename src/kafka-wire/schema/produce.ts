@@ -21,6 +21,8 @@ export const produce = {
       partitionData: struct('[]', {
         index: 'int32',
         records: 'records?',
+        /** Flotilla's own: the partition count by which the keys were placed. An ordered queue refuses one that is too low. */
+        placedAmong: 'int32 9+ tag 10000 = 0',
       }),
     }),
   },
@@ -43,6 +45,8 @@ export const produce = {
           leaderId: 'int32 = -1',
           leaderEpoch: 'int32 = -1',
         }),
+        /** Flotilla's own: the topic's count, if `placedAmong` was refused. */
+        partitionCount: 'int32 9+ tag 10000 = 0',
       }),
     }),
     throttleTimeMs: 'int32 = 0',

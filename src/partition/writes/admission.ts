@@ -53,6 +53,8 @@ export type BatchOrigin =
       readonly mayOverfill?: boolean;
       /** Appends the batch in the partition's place, once it has passed every check and is no duplicate. Null: it did not. */
       readonly propose?: ((batch: ProposedBatch) => ProposeResult | null) | undefined;
+      /** The partition count by which Flotilla's own sender placed its keys. Absent or 0: the sender chose the partition. */
+      readonly placedAmong?: number | undefined;
       /** Asked just before the append. True: the batch is not appended. */
       readonly isWithdrawn?: () => boolean;
       /** The connection's previous batch, if it was refused before this partition existed. */

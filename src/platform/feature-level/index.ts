@@ -76,6 +76,7 @@ export const FeatureLevel = {
    *   `bulk-step`, and the `tag`, `origins` and `appendedBefore` of `browse`.
    * - The cluster config `cluster.restored.from`.
    * - `tombstonesGoneEnd` in group records.
+   * - The author of a schedule, the config `queue.growth.allow.reorder`, and `placedAmong` in a publish stream.
    */
   V9: 9,
 } as const;

@@ -63,7 +63,9 @@ export class RocketClient {
    */
   send(topic: Topic, partition: number | null, message: RocketMessage, delayMs = 0): Promise<Result<MessageId>> {
     reportProperties(this.node, topic.name, message);
-    return this.store(topic, partition, toRecord(message), delayMs);
+    const group = partition === null ? message.properties.get(PROPERTY.shardingKey) : undefined;
+    const record = { ...toRecord(message), ...(group !== undefined && { placeBy: Buffer.from(group) }) };
+    return this.store(topic, partition, record, delayMs);
   }
 
   /** Why the topic would refuse this record whatever its state. */

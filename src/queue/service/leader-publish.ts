@@ -11,7 +11,10 @@ import type { LeaderMethod, StreamHandler } from './relay/router.ts';
 import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';
 
-export const PUBLISH: LeaderMethod<null, Uint8Array, BatchOutcome> = { name: 'publish' };
+/** See `BatchOrigin` for `placedAmong`. */
+export type PublishedBatch = Uint8Array | { readonly batch: Uint8Array; readonly placedAmong: number };
+
+export const PUBLISH: LeaderMethod<null, PublishedBatch, BatchOutcome> = { name: 'publish' };
 /** Batches are checked like those of this Produce version. */
 export const PRODUCE_VERSION = 11;
 
@@ -35,6 +38,8 @@ export function errorOfRefusal(refusal: PartitionRefusal): QueueError {
   const reason = 'reason' in refusal ? refusal.reason : kind.replaceAll('-', ' ');
   if (kind === 'too-large' || kind === 'larger-than-segment') return queueError('too-large', reason);
   if (kind === 'queue-full') return { ...queueError('full', reason), isLengthLimit: true };
+  if (refusal.kind === 'stale-partition-count')
+    return { ...queueError('conflict', reason), partitionCount: refusal.partitions };
   if (kind === 'read-only') return queueError('conflict', reason);
   const isFinal = kind.startsWith('invalid-') || ['corrupt', 'out-of-order-sequence', 'producer-fenced'].includes(kind);
   return queueError(isFinal ? 'invalid' : 'unavailable', reason);
@@ -62,7 +67,7 @@ function report(stream: ServerStream<BatchOutcome, QueueError>, partition: Parti
   stream.send({ kind: 'refused', error, records, fit, isFinal: outcome.isFinal === true, isOutOfOrder });
 }
 
-export function servePublish(queues: () => QueueEngine): StreamHandler<null, Uint8Array, BatchOutcome> {
+export function servePublish(queues: () => QueueEngine): StreamHandler<null, PublishedBatch, BatchOutcome> {
   return (partition, _request, stream) => {
     const waiting: { outcome: Outcome | null }[] = [];
     let hasFailed = false;
@@ -80,13 +85,15 @@ export function servePublish(queues: () => QueueEngine): StreamHandler<null, Uin
       }
     };
     return {
-      onMessage: (batch) => {
+      onMessage: (sent) => {
+        const [batch, from] =
+          'batch' in sent ? [sent.batch, { ...origin, placedAmong: sent.placedAmong }] : [sent, origin];
         const slot: (typeof waiting)[number] = { outcome: null };
         waiting.push(slot);
-        partition.produce(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 'all', origin, (outcome) => {
+        partition.produce(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 'all', from, (outcome) => {
           hasFailed ||= outcome.kind !== 'acknowledged';
-          // Only the length is checked after the duplicate check. A batch that is too large now may be in the log already.
-          if (outcome.kind !== 'queue-full') return finish(slot, outcome);
+          // Only the length and the partition count are checked after the duplicate check. A batch that is too large now may be in the log already.
+          if (outcome.kind !== 'queue-full' && outcome.kind !== 'stale-partition-count') return finish(slot, outcome);
           void isLogFinal(partition, queues()).then((isFinal) => finish(slot, { ...outcome, isFinal }));
         });
       },

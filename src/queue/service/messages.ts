@@ -13,6 +13,8 @@ export interface NewMessage {
   readonly headers?: readonly RecordHeader[];
   /** Default: by key as Kafka's clients do; without a key, one partition per batch in rotation. */
   readonly partition?: number;
+  /** Takes the key's place in the choice of a partition. */
+  readonly placeBy?: Uint8Array;
   /** It leaves `queue.transient` set. */
   readonly transient?: boolean;
   /** Set if nobody would learn of a refusal. On a full disk, the publish then returns early and is held. */

@@ -14,6 +14,7 @@ import { Committer } from './commit/committer.ts';
 import type { TransactionPort } from './commit/types.ts';
 import { ConsumerRegistry } from './consumer-registry.ts';
 import { ForwardingWait } from './forwarding-wait.ts';
+import { GrowthCheck } from './growth-check.ts';
 import { defineSubscriptionCalls } from './leader-calls.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
 import { CONSUME, serveConsume } from './leader-consume.ts';
@@ -51,6 +52,7 @@ export class NodeQueues implements QueueService {
   readonly internal: Queues;
   readonly keep: (topicId: string) => void;
   readonly forwardingWait: ForwardingWait;
+  readonly growthCheck: GrowthCheck;
   /** For routing, which authorizes its messages and writes their envelopes itself. */
   readonly publisher: Publisher;
   readonly committer: Committer;
@@ -70,6 +72,7 @@ export class NodeQueues implements QueueService {
     relayPermits(router, engine());
     this.leaders = router;
     this.forwardingWait = new ForwardingWait(router, engine, ports.log);
+    this.growthCheck = new GrowthCheck(router, options);
     const calls = defineSubscriptionCalls(router, engine);
     this.calls = calls;
     let holders = 0;

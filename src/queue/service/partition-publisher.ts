@@ -15,7 +15,7 @@ import type { CopyBudget, Lease } from './copy-budget.ts';
 import type { FanOut } from './fan-out.ts';
 import type { HeldPublishes, UnconfirmedSender } from './held-publishes.ts';
 import { PUBLISH } from './leader-publish.ts';
-import type { BatchOutcome } from './leader-publish.ts';
+import type { BatchOutcome, PublishedBatch } from './leader-publish.ts';
 import type { MessageId } from './messages.ts';
 import type { BufferShare, PublishBuffer } from './publish-buffer.ts';
 import type { PartitionRef } from './queue-service.ts';
@@ -54,6 +54,8 @@ export interface PendingRecord extends NewRecord {
   readonly user: string | null;
   readonly fanOut: FanOut | null;
   readonly unconfirmed?: UnconfirmedSender | undefined;
+  /** The partition count by which its key was placed in an ordered queue. */
+  readonly placedAmong?: number | undefined;
   readonly resolve: (result: Result<MessageId>) => void;
 }
 
@@ -91,7 +93,7 @@ export interface PublisherContext {
 export class PartitionPublisher {
   readonly #context: PublisherContext;
   readonly #target: PartitionRef;
-  #attachment: Attachment<Uint8Array, BatchOutcome> | null = null;
+  #attachment: Attachment<PublishedBatch, BatchOutcome> | null = null;
   #queued: PendingRecord[] = [];
   readonly #inFlight: Batch[] = [];
   /** How many of them have been sent on the current stream. The next one may be waiting for its lease. */
@@ -267,7 +269,7 @@ export class PartitionPublisher {
     });
   }
 
-  #attach(): Attachment<Uint8Array, BatchOutcome> {
+  #attach(): Attachment<PublishedBatch, BatchOutcome> {
     return new Attachment(this.#context.router, PUBLISH, this.#target, {
       request: () => null,
       onReopened: () => {
@@ -303,7 +305,10 @@ export class PartitionPublisher {
   /** Encodes it for each attempt, because a local partition keeps the buffer and stamps it. */
   #send({ records, baseSequence }: Batch): void {
     if (this.#producer === null || this.#producer === 'requested') return;
-    this.#attachment?.send(buildBatch({ records, producer: { ...this.#producer, baseSequence } }));
+    const batch = buildBatch({ records, producer: { ...this.#producer, baseSequence } });
+    let placedAmong: number | undefined;
+    for (const record of records) placedAmong ??= record.placedAmong;
+    this.#attachment?.send(placedAmong === undefined ? batch : { batch, placedAmong });
   }
 
   #onOutcome(outcome: BatchOutcome): void {
@@ -345,6 +350,8 @@ export class PartitionPublisher {
   #split({ records, baseSequence }: Batch, refused: Refused): (index: number) => boolean {
     const { error, records: faulty, fit } = refused;
     if (refused.isOutOfOrder === true && baseSequence > 0) return () => false;
+    const { partitionCount } = error;
+    if (partitionCount !== undefined) return (index) => (records[index]?.placedAmong ?? Infinity) < partitionCount;
     if (fit?.fits === true) {
       this.#limit.lower(fit.count);
       return () => false;

@@ -2,20 +2,23 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { buildBatch } from '../../../storage/batch/index.ts';
 import { Scheduler } from '../../../storage/index.ts';
-import { integerOf, isTransient, setTopicConfig } from '../../cluster/metadata/index.ts';
+import { integerOf, isTransient, orderOf, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
-import { partitionKey } from '../../message/index.ts';
+import { KeyPlacement, partitionKey } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { MESSAGE_BYTES_MAX } from '../engine/index.ts';
 import { CopyBudget } from './copy-budget.ts';
 import { FanOut } from './fan-out.ts';
 import { HeldPublishes } from './held-publishes.ts';
 import type { UnconfirmedSender } from './held-publishes.ts';
+import type { AdminContext } from './idempotent-command.ts';
 import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
 import type { PendingRecord, PublisherContext } from './partition-publisher.ts';
 import { PublishBuffer } from './publish-buffer.ts';
 import type { PartitionRef } from './queue-service.ts';
+import { REQUEST_TIMEOUT_MS } from './relay/router.ts';
 import { queueError } from './result.ts';
 import type { QueueError, Result } from './result.ts';
 import { findTopic } from './topics.ts';
@@ -26,7 +29,8 @@ const BATCH_OVERHEAD = 61;
 const RECORD_OVERHEAD = 32;
 const HEADER_OVERHEAD = 10;
 
-export interface PublisherOptions extends Pick<PublisherContext, 'router' | 'turn' | 'producerId'> {
+export interface PublisherOptions
+  extends Pick<PublisherContext, 'router' | 'turn' | 'producerId'>, Pick<AdminContext, 'untilApplied'> {
   /** See `TransientQueues.keep`. */
   readonly keep: (topicId: string) => void;
   /** The node's `message.max.bytes`. */
@@ -73,6 +77,7 @@ export class Publisher {
   readonly copies: CopyBudget;
   readonly #options: PublisherOptions;
   readonly #context: PublisherContext;
+  readonly #placement = new KeyPlacement();
   readonly #topics = new Map<string, TopicPublishers>();
 
   constructor(options: PublisherOptions) {
@@ -114,12 +119,39 @@ export class Publisher {
     const partition = message.partition ?? this.#choosePartition(topic, publishers, message);
     const refusal = this.#refuse(topic, partition, bytes);
     if (refusal !== null) return Promise.resolve(refusal);
-    const publisher = this.of({ topicId: topic.id, partition });
     const { key = null, value, headers = [], unconfirmed } = message;
     const timestamp = Math.floor(this.#options.router.context.clock.wallNow());
+    const orderKey = message.partition === undefined ? this.#orderKey(topic, message) : null;
     return new Promise((done) => {
       const resolve = unconfirmed === undefined ? done : reportingDrops(unconfirmed, done);
-      publisher.add({ key, value, headers, timestamp, bytes, user, fanOut, unconfirmed, resolve });
+      const record = { key, value, headers, timestamp, bytes, user, fanOut, unconfirmed, resolve };
+      if (orderKey === null) this.of({ topicId: topic.id, partition }).add(record);
+      else this.#addByKey(topic, orderKey, record);
+    });
+  }
+
+  /** The key that places the message, if leaders are to refuse it once the topic has more partitions. */
+  #orderKey(topic: Topic, message: NewMessage): Uint8Array | null {
+    const [key, image] = [message.placeBy ?? partitionKey(message), this.#options.router.context.image()];
+    return key !== null && image.featureLevel >= FeatureLevel.V9 && orderOf(image, topic) !== null ? key : null;
+  }
+
+  #addByKey({ id: topicId, partitions }: Topic, key: Uint8Array, record: PendingRecord): void {
+    this.#placement.send(topicId, partitions.length, (count, done) => {
+      const end = (result: Result<MessageId>): void => {
+        done(null);
+        record.resolve(result);
+      };
+      const resolve = (result: Result<MessageId>): void => {
+        if (result.kind === 'ok' || result.partitionCount === undefined) return end(result);
+        const { partitionCount, message } = result;
+        const hasGrown = ({ topicsById }: MetadataImage): boolean =>
+          (topicsById.get(topicId)?.partitions.length ?? Infinity) >= partitionCount;
+        void this.#options
+          .untilApplied(hasGrown, REQUEST_TIMEOUT_MS)
+          .then((isKnown) => (isKnown ? done(partitionCount) : end(queueError('unavailable', message))));
+      };
+      this.of({ topicId, partition: partitionOfKey(key, count) }).add({ ...record, placedAmong: count, resolve });
     });
   }
 
@@ -136,7 +168,7 @@ export class Publisher {
     message: NewMessage,
     bytes: number,
     wanted?: number,
-  ): (PartitionRef & { readonly batchBytes: number }) | QueueError {
+  ): (PartitionRef & { readonly batchBytes: number; readonly placedAmong: number | undefined }) | QueueError {
     const topic = findTopic(this.#options.router.context.image(), name);
     if (topic.kind === 'error') return topic;
     const topicId = topic.value.id;
@@ -144,9 +176,9 @@ export class Publisher {
     const partition = wanted ?? this.#choosePartition(topic.value, this.#publishersOf(topicId), message);
     const batchBytes = this.#context.batchBytes({ topicId, partition });
     const fits = bytes + BATCH_OVERHEAD <= this.#batchBytesMax(topicId);
-    return (
-      this.#refuse(topic.value, partition, fits ? bytes : exactSizeOf(message)) ?? { topicId, partition, batchBytes }
-    );
+    const placedAmong = this.#orderKey(topic.value, message) === null ? undefined : topic.value.partitions.length;
+    const refusal = this.#refuse(topic.value, partition, fits ? bytes : exactSizeOf(message));
+    return refusal ?? { topicId, partition, batchBytes, placedAmong };
   }
 
   /** @param changed the ids of the topics that have changed; null for all */
@@ -195,7 +227,7 @@ export class Publisher {
 
   #choosePartition({ partitions }: Topic, publishers: TopicPublishers, message: NewMessage): number {
     if (partitions.length === 1) return 0;
-    const key = partitionKey(message);
+    const key = message.placeBy ?? partitionKey(message);
     if (key !== null) return partitionOfKey(key, partitions.length);
     if (!publishers.isRotating) {
       const start = publishers.rotation + 1;

@@ -25,6 +25,8 @@ export interface QueueError {
   readonly isLengthLimit?: true;
   /** The target has no disk space: with `full` for a forwarded batch, with `unavailable` for a publish. */
   readonly isDiskFull?: true;
+  /** With `conflict`: the ordered queue has grown to this count since the message's partition was chosen. */
+  readonly partitionCount?: number;
   /** With `denied`: the permission of the operation that the caller lacks. */
   readonly lacks?: { readonly operation: string; readonly type: 'topic' | 'group' };
 }

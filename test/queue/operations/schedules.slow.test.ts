@@ -386,7 +386,10 @@ it('refuses a misleading zone abbreviation, but runs, renews and reports a store
   await set('india', 'IST');
   const stored = { cron: '0 9 * * *', timeZone: 'BST', everyMs: null, missed: 'latest', value: null, headers: [] };
   const leader = simulation.node(1).node.queueEngine.leader(simulation.replica(1, 'q', 0));
-  leader.putNote(`${SCHEDULE_NOTE}old`, encodeSchedule({ ...stored, since: simulation.machine(1).clock.wallNow() }));
+  leader.putNote(
+    `${SCHEDULE_NOTE}old`,
+    encodeSchedule({ ...stored, author: null, since: simulation.machine(1).clock.wallNow() }),
+  );
   await run(leader.commit());
   cluster.kill(1);
   await cluster.start(1);

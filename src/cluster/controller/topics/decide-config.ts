@@ -18,6 +18,7 @@ import {
   groupConfigDefinition,
   invalidClusterConfig,
   invalidGroupConfig,
+  configAboveLevel,
   invalidQueueConfigs,
   invalidTopicConfig,
   isMirroredConfig,
@@ -151,7 +152,7 @@ function changesOf(image: MetadataImage, target: Target, change: ResourceChange)
   else if (isTransient({ configs: after }))
     return refusal('invalid-config', `${TRANSIENT} can be set only when a queue is created`);
   const altered = alteredConfigs(image, target.topic, named, change.replaceAll);
-  const conflict = invalidQueueConfigs(altered.configs);
+  const conflict = invalidQueueConfigs(altered.configs) ?? configAboveLevel(altered.configs, image.featureLevel);
   if (conflict !== null) return refusal('invalid-config', conflict);
   const records = layeredChanges(target.topic, altered);
   return refuseMirrored(image, target.scope, records) ?? records;

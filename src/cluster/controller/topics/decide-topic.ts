@@ -9,6 +9,7 @@ import { metadataCost, replicaCost, topicDetailsCost } from '../../memory/index.
 import {
   brokerConfig,
   collisionKey,
+  configAboveLevel,
   deadLetterSources,
   DEFAULT_REDUNDANCY,
   ID_BASE_MAX,
@@ -180,7 +181,7 @@ function createTopic(
   const refused =
     refuseName(topic.name, existing?.name ?? similar) ??
     refuseConfigs(configs) ??
-    refuseQueue(configs) ??
+    refuseQueue(image, configs) ??
     (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
   if (refused !== null) return refused;
   const configured = { configs: new Map(configs.map(({ key, value }) => [key, value])) };
@@ -335,9 +336,9 @@ function refuseConfigs(configs: readonly TopicConfig[]): Refusal | null {
   return null;
 }
 
-function refuseQueue(list: readonly TopicConfig[]): Refusal | null {
+function refuseQueue(image: MetadataImage, list: readonly TopicConfig[]): Refusal | null {
   const configs = new Map(list.map(({ key, value }) => [key, value]));
-  const conflict = invalidQueueConfigs(configs);
+  const conflict = invalidQueueConfigs(configs) ?? configAboveLevel(configs, image.featureLevel);
   return conflict === null ? null : refusal('invalid-config', conflict);
 }
 

@@ -77,6 +77,7 @@ function waitMsOf({ acks, timeoutMs }: ProduceRequest): number {
 interface Asked {
   readonly index: number;
   readonly records: Uint8Array | null;
+  readonly placedAmong?: number;
 }
 
 function failed(index: number, code: number, message: string | null = null): PartitionResponse {
@@ -99,7 +100,8 @@ function responseOf(broker: BrokerView, index: number, outcome: ProduceOutcome, 
     batchIndexErrorMessage: refusalMessage(outcome),
   }));
   const leader = outcome.kind === 'not-leader' ? leaderNow(broker, topicId, index) : {};
-  return { ...failed(index, refusalCode(outcome), refusalMessage(outcome)), recordErrors, ...leader };
+  const count = outcome.kind === 'stale-partition-count' ? { partitionCount: outcome.partitions } : {};
+  return { ...failed(index, refusalCode(outcome), refusalMessage(outcome)), recordErrors, ...leader, ...count };
 }
 
 interface TopicAnswer {
@@ -306,7 +308,7 @@ function produceOne(
   settle: Settle,
 ): Promise<void> | void {
   const { broker, context, acks, verification, refusals } = producing;
-  const { index, records } = asked;
+  const { index, records, placedAmong } = asked;
   const target = targetOf(broker, topic, asked, context);
   if (records === null)
     return settle(
@@ -332,7 +334,7 @@ function produceOne(
             refusedBefore,
             verify: verification.of(to.topic.name, index),
           }
-        : { internal: false, version, admission, isVerified, refusedBefore };
+        : { internal: false, version, admission, isVerified, refusedBefore, placedAmong };
     producing.pending.throttleTimeMs = throttleMsOf(context);
     to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settleSent));
   };

@@ -33,6 +33,8 @@ export function refusalCode(refusal: PartitionRefusal): number {
       return errorCode('RECORD_LIST_TOO_LARGE');
     case 'read-only':
       return errorCode('INVALID_REQUEST');
+    case 'stale-partition-count':
+      return errorCode('INVALID_PARTITIONS');
     case 'queue-full':
     case 'no-memory':
       return errorCode('POLICY_VIOLATION');
@@ -72,6 +74,7 @@ export function refusalMessage(refusal: PartitionRefusal): string | null {
     case 'unverified':
     case 'read-only':
     case 'no-memory':
+    case 'stale-partition-count':
     case 'storage':
     case 'overloaded':
       return refusal.reason;

@@ -50,13 +50,13 @@ async function store(
   { message, delayMs, isHalf }: Outgoing,
 ): Promise<Entry> {
   const messageId = message.properties.get(PROPERTY.id) ?? '';
-  const partition = partitionOfGroup(message, topic.partitions.length);
   if (isHalf) {
+    const partition = partitionOfGroup(message, topic.partitions.length);
     const prepared = await client.prepare(name, topic, partition, message);
     if (prepared.kind === 'error') return { status: refusalOf(prepared), messageId };
     return { status: SUCCESS, messageId, transactionId: prepared.value };
   }
-  const stored = await client.send(topic, partition, message, delayMs);
+  const stored = await client.send(topic, null, message, delayMs);
   if (stored.kind === 'error') return { status: refusalOf(stored), messageId };
   const { offset } = stored.value;
   const recallHandle = delayMs > 0 ? `${stored.value.partition}:${offset}:${messageId}` : '';

@@ -37,6 +37,7 @@ import type { BulkSteps } from './bulk-api.ts';
 import type { EndedPage, JobQuery, JobStatus } from './job-status.ts';
 import type { SealableLeader } from './seal.ts';
 import type { DeliveryMemory } from './delivery-memory.ts';
+import type { GrowableLeader } from './growth.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';
 import type { ReportIndex } from './report-index.ts';
@@ -224,7 +225,7 @@ export interface Subscription {
 }
 
 /** A queue partition that this node leads. */
-export interface QueueLeader extends SealableLeader {
+export interface QueueLeader extends SealableLeader, GrowableLeader {
   readonly partition: Partition;
   /** The state reflects the log below this offset. */
   readonly applied: number;

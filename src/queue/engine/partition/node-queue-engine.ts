@@ -18,6 +18,7 @@ import type { ControlEntry } from './control-record.ts';
 import { DeliveryMemory } from './delivery-memory.ts';
 import type { ResponseAccount } from './delivery-memory.ts';
 import { ForwardCheck } from './forward-check.ts';
+import { refuseStaleCount } from './growth.ts';
 import { MessageCache } from './message-reader.ts';
 import type { ReaderCaches } from './message-reader.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -209,6 +210,7 @@ export class NodeQueueEngine implements QueueEngine {
         const log = { start: partition.logStart, end: partition.logEnd };
         return current === undefined ? [] : this.#options.salvage(state, current, log);
       },
+      refuseStaleCount: (placedAmong) => refuseStaleCount(image(), partition.id.topicId, placedAmong),
       onDirectUse: () => this.transient.keep(partition.id.topicId),
       onLeader: (leader) => {
         this.registry.reconcile(leader);

@@ -21,6 +21,7 @@ import type { ControlEntry } from './control-record.ts';
 import { hostDeduplicator } from './dedupe-host.ts';
 import { freesSpace } from './frees-space.ts';
 import type { DeliveryMemory } from './delivery-memory.ts';
+import { hasOrderedBacklog } from './growth.ts';
 import { LedHistory } from './led-history.ts';
 import { LedSubscription } from './led-subscription.ts';
 import type { SubscriptionHost } from './led-subscription.ts';
@@ -107,6 +108,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   /** Callers of `subscribe` that wait for an index. */
   #waiting: (() => void)[] = [];
   readonly #waits = new Set<Wait>();
+  #pauses = 0;
   #seal: Uint8Array | null;
   #dedupeLink: DedupeLink | null = null;
   #dedupe: Deduplicator | null = null;
@@ -138,7 +140,29 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return this.#seal;
   }
 
+  get isPausingPublishes(): boolean {
+    return this.#pauses > 0;
+  }
+
+  pausePublishes(): () => void {
+    this.#pauses += 1;
+    return () => {
+      this.#pauses -= 1;
+      this.schedule();
+    };
+  }
+
+  groupWithOrderedBacklog(): string | null {
+    // A damaged index closes this leader.
+    const find = (): string | null => this.subscriptions().find(hasOrderedBacklog)?.group ?? null;
+    return unlessDamaged(find, (error) => {
+      this.onDamage(error);
+      return null;
+    });
+  }
+
   get holdsPublishes(): boolean {
+    if (this.#pauses > 0) return true;
     if (this.#waits.size === 0) return this.#seal !== null;
     return this.#seal !== null || [...this.#waits].some(({ holdsUntil }) => holdsUntil > this.clock.now());
   }

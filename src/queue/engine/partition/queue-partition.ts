@@ -94,6 +94,7 @@ export interface QueuePartitionOptions {
   readonly policyOf: (group: string) => SubscriptionPolicy;
   readonly lastingDamage: () => LastingDamage;
   readonly salvage: (state: PartitionState) => readonly ControlEntry[];
+  readonly refuseStaleCount: (placedAmong: number) => PartitionRefusal | null;
   readonly onDirectUse: () => void;
   readonly onSubscription: (subscription: Subscription) => void;
   /** Called before the leader's first turn. */
@@ -264,6 +265,7 @@ export class QueuePartition implements QueueHooks {
     const marksAsserted = origin.isVerified !== true;
     const committer = origin.isQueueCommit === true && producer?.transactional === true ? producer.producerId : null;
     return (
+      (origin.placedAmong ? this.#options.refuseStaleCount(origin.placedAmong) : null) ??
       refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, origin.isQueueCommit) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
@@ -494,6 +496,7 @@ export class QueuePartition implements QueueHooks {
   #refuseUnserved(): PartitionRefusal | null {
     if (this.#leader === null)
       return this.#needsNoIndex() ? null : { kind: 'storage', reason: 'the queue index is being loaded' };
+    if (this.#leader.isPausingPublishes) return { kind: 'storage', reason: 'partitions are being added' };
     return this.#leader.seal === null ? null : { kind: 'storage', reason: 'the queue is being deleted' };
   }
 

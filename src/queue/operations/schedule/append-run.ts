@@ -12,8 +12,19 @@ const PRODUCE_VERSION = 11;
  * A run meets every check of a client's publish: the length limit, free space, in-sync replicas and a deletion's seal.
  * Resolves once the notes tell whether it is in the log, to the reason in case it is not.
  */
-export async function appendRun(leader: QueueLeader, clock: Clock, batch: Buffer): Promise<string> {
-  const origin = { internal: false, version: PRODUCE_VERSION, isVerified: true, isWithdrawn: () => leader.closed };
+export async function appendRun(
+  leader: QueueLeader,
+  clock: Clock,
+  batch: Buffer,
+  placedAmong?: number,
+): Promise<string> {
+  const origin = {
+    internal: false,
+    version: PRODUCE_VERSION,
+    isVerified: true,
+    placedAmong,
+    isWithdrawn: () => leader.closed,
+  };
   const outcome = await new Promise<ProduceOutcome>((resolve) =>
     leader.partition.produce(batch, 'all', origin, resolve),
   );

@@ -18,6 +18,8 @@ export interface Attempt {
 export interface RelayRequest extends Attempt {
   /** Empty to ask for the outcome only. */
   readonly batches: readonly Uint8Array[];
+  /** The partition count by which their keys were placed. */
+  readonly placedAmong?: number;
 }
 
 export interface RelayResponse {
@@ -60,7 +62,9 @@ export class RelayTarget {
     if (order > 0) {
       leader.putNote(RELAYED_NOTE, Buffer.from(`${request.term} ${request.offset}`));
       if (!(await leader.commit())) return LEADERSHIP_LOST;
-      reasons = await Promise.all(request.batches.map((batch) => appendRun(leader, this.#clock, Buffer.from(batch))));
+      reasons = await Promise.all(
+        request.batches.map((batch) => appendRun(leader, this.#clock, Buffer.from(batch), request.placedAmong)),
+      );
     }
     // A partition note is a sync barrier, so partition 0 never records a run that a power loss could take.
     leader.putNote(RELAYED_NOTE, leader.notes.get(RELAYED_NOTE) ?? null);

@@ -24,6 +24,8 @@ interface Intent extends Attempt {
   readonly runs: readonly Run[];
 }
 
+type Payload = Pick<RelayRequest, 'batches' | 'placedAmong'>;
+
 export type RelayCall = LeaderCall<RelayRequest, RelayResponse>;
 
 interface RelayOptions {
@@ -53,11 +55,15 @@ export class RunRelay {
   resume(): readonly Promise<unknown>[] {
     return [...this.#leader.notes]
       .filter(([key]) => key.startsWith(INTENT_NOTE))
-      .map(([, note]) => this.#resolve(JSON.parse(Buffer.from(note).toString()) as Intent, []));
+      .map(([, note]) => this.#resolve(JSON.parse(Buffer.from(note).toString()) as Intent, { batches: [] }));
   }
 
   /** Resolves once the notes tell which runs were enqueued, to the reasons that are known. */
-  send(partition: number, sent: readonly (Run & { readonly batch: Uint8Array })[]): Promise<readonly string[]> {
+  send(
+    partition: number,
+    sent: readonly (Run & { readonly batch: Uint8Array })[],
+    placedAmong: number,
+  ): Promise<readonly string[]> {
     const { replica, logEnd: offset } = this.#leader.partition;
     const intent: Intent = {
       term: replica.term,
@@ -66,17 +72,14 @@ export class RunRelay {
       runs: sent.map(({ name, time }) => ({ name, time })),
     };
     this.#leader.putNote(`${INTENT_NOTE}${partition}`, Buffer.from(JSON.stringify(intent)));
-    return this.#resolve(
-      intent,
-      sent.map(({ batch }) => batch),
-    );
+    return this.#resolve(intent, { batches: sent.map(({ batch }) => batch), placedAmong });
   }
 
-  async #resolve(intent: Intent, batches: readonly Uint8Array[]): Promise<readonly string[]> {
+  async #resolve(intent: Intent, payload: Payload): Promise<readonly string[]> {
     const [leader, { partition, runs }] = [this.#leader, intent];
     this.#busy.add(partition);
     for (const { name } of runs) this.#pending.set(name, partition);
-    const response = (await leader.commit()) ? await this.#ask(intent, batches) : null;
+    const response = (await leader.commit()) ? await this.#ask(intent, payload) : null;
     if (response === null) return [];
     for (const { name, time } of runs)
       if (response.enqueued.includes(name) && leader.notes.has(SCHEDULE_NOTE + name))
@@ -90,11 +93,11 @@ export class RunRelay {
   }
 
   /** After a failure it asks without the runs, so that the policy for missed runs decides on them again. */
-  async #ask({ term, offset, partition }: Intent, first: readonly Uint8Array[]): Promise<RelayResponse | null> {
+  async #ask({ term, offset, partition }: Intent, first: Payload): Promise<RelayResponse | null> {
     const { clock, call, onStalled } = this.#options;
     const target = { topicId: this.#leader.partition.id.topicId, partition };
-    for (let batches = first; !this.#leader.closed; batches = []) {
-      const result = await call(target, { term, offset, batches }, TIMEOUT_MS);
+    for (let payload = first; !this.#leader.closed; payload = { batches: [] }) {
+      const result = await call(target, { term, offset, ...payload }, TIMEOUT_MS);
       if (result.kind === 'ok') return result.value;
       if (this.#leader.closed) break;
       onStalled(partition, result.message);

@@ -275,9 +275,12 @@ export class Scheduler {
     this.#timer = this.#ports.clock.setTimer(millis(delayMs), () => void this.#inTurn(() => this.#round()));
   }
 
+  #partitionCount(): number {
+    return this.#ports.image().topicsById.get(this.leader.partition.id.topicId)?.partitions.length ?? 1;
+  }
+
   #partitionOf({ schedule }: Entry): number {
-    const { topicsById } = this.#ports.image();
-    const count = topicsById.get(this.leader.partition.id.topicId)?.partitions.length ?? 1;
+    const count = this.#partitionCount();
     const key = count > 1 ? partitionKey(schedule) : null;
     return key === null ? 0 : partitionOfKey(key, count);
   }
@@ -301,14 +304,17 @@ export class Scheduler {
     const dueIn = (index: number): readonly DueRun[] => due.filter(({ partition }) => partition === index);
     for (const index of new Set(due.map(({ partition }) => partition)))
       if (index > 0) void this.#relayRuns(index, dueIn(index));
+    const count = this.#partitionCount();
     await Promise.all(
-      dueIn(0).map(async (each) => this.#onOutcome(each, await appendRun(this.leader, this.#ports.clock, each.batch))),
+      dueIn(0).map(async (each) =>
+        this.#onOutcome(each, await appendRun(this.leader, this.#ports.clock, each.batch, count)),
+      ),
     );
   }
 
   async #relayRuns(partition: number, due: readonly DueRun[]): Promise<void> {
     const runs = due.map(({ entry, run, batch }) => ({ name: entry.schedule.name, time: run.time, batch }));
-    const reasons = await this.#relay.send(partition, runs);
+    const reasons = await this.#relay.send(partition, runs, this.#partitionCount());
     for (const [at, each] of due.entries())
       this.#onOutcome(each, reasons[at] ?? `partition ${partition} was unavailable`);
     await this.#inTurn(() => this.#round());

@@ -37,6 +37,8 @@ export interface PlannedPart {
   readonly batches: PlannedBatch[];
   /** While a consumer is waiting, it may exceed a length limit by more than the prefetch. */
   readonly mayOverfill: boolean;
+  /** The partition count when its keys were placed in an ordered queue. */
+  placedAmong?: number | undefined;
   /** By group. */
   readonly settlements: Map<string, SettleRun[]>;
   /** Only in a partition of `__consumer_offsets`. */
@@ -82,7 +84,9 @@ export class CommitPlan {
     if ('kind' in place) return place;
     const { topicId, partition, batchBytes } = place;
     this.batchBytes = Math.min(this.batchBytes, batchBytes);
-    const { batches } = this.#part(topicId, name, partition);
+    const part = this.#part(topicId, name, partition);
+    const { batches } = part;
+    part.placedAmong ??= place.placedAmong;
     let batch = batches.at(-1);
     if (batch === undefined || batch.bytes + record.bytes > batchBytes) {
       batch = { partition, records: [], bytes: 0, base: -1 };

@@ -231,7 +231,9 @@ export class Committer {
     if (batch === undefined || record?.timestamp !== time || other !== undefined || part.settlements.size > 0)
       return null;
     const result = await new Promise<Result<MessageId>>((resolve) =>
-      this.#options.publisher.of(targetOf(part)).add({ ...record, user: null, fanOut: null, resolve }),
+      this.#options.publisher
+        .of(targetOf(part))
+        .add({ ...record, placedAmong: part.placedAmong, user: null, fanOut: null, resolve }),
     );
     if (result.kind === 'error')
       return result.code === 'unavailable' || result.code === 'not-found' ? unknownOutcome(result) : null;
@@ -408,7 +410,8 @@ export class Committer {
       const result = await this.#options.publisher.copies.run(bytes, false, async () => {
         if (attempt.hasFailed) return INTERRUPTED;
         const batch = buildBatch({ records, producer: sequenced, transactional: transaction !== null });
-        const request = { mayOverfill: part.mayOverfill, isRepeat, transaction, batch, settles };
+        const { mayOverfill, placedAmong } = part;
+        const request = { mayOverfill, placedAmong, isRepeat, transaction, batch, settles };
         return this.#calls.append(targetOf(part), request, attempt.timeoutMs, onRepeat);
       });
       if (result.kind === 'error') return result;

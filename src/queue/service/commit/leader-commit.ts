@@ -26,6 +26,7 @@ interface AppendRequest {
   readonly transaction: TransactionRef;
   readonly batch: Uint8Array;
   readonly mayOverfill: boolean;
+  readonly placedAmong?: number | undefined;
   /** An earlier attempt of the commit may still reserve its room. */
   readonly isRepeat?: boolean;
   /** The rest of a commit in one partition, and the producer of the batch. */
@@ -76,7 +77,7 @@ function hasOtherTransaction({ producers }: Partition, own: TransactionRef): boo
 function produce(
   partition: Partition,
   queues: QueueEngine,
-  { batch, settles, mayOverfill }: AppendRequest,
+  { batch, settles, mayOverfill, placedAmong }: AppendRequest,
 ): Promise<ProduceOutcome | 'stale'> {
   return new Promise((resolve) => {
     let isStale = false;
@@ -86,7 +87,7 @@ function produce(
       isStale = result === 'stale';
       return typeof result === 'object' ? result : null;
     };
-    const origin = { ...ORIGIN, mayOverfill, propose: settles === null ? undefined : propose };
+    const origin = { ...ORIGIN, mayOverfill, placedAmong, propose: settles === null ? undefined : propose };
     // The partition keeps and stamps its buffer, and this one may be sent again.
     partition.produce(Buffer.from(batch), 'all', origin, (outcome) => resolve(isStale ? 'stale' : outcome));
   });

@@ -66,6 +66,7 @@ export class SharedPlan {
       const empty = { ...part, mayOverfill: false, batches: [], settlements: new Map<string, SettleRun[]>() };
       const merged = parts.get(place) ?? empty;
       parts.set(place, merged);
+      merged.placedAmong ??= part.placedAmong;
       for (const batch of part.batches) this.#appendBatch(merged, batch);
       for (const [group, runs] of part.settlements)
         merged.settlements.set(group, appendRuns(merged.settlements.get(group) ?? [], runs));

@@ -107,6 +107,13 @@ export function commitHandler(
       const coordinator = broker.queues.committer.coordinator() ?? -1;
       if (result.kind === 'ok') return respond({ ...NO_ERROR, messages: result.value, coordinator });
       const isFinal = 'isFinal' in result;
+      if ('partitionCount' in result)
+        return respond({
+          errorCode: errorCode('UNKNOWN_TOPIC_OR_PARTITION'),
+          errorMessage: result.message,
+          messages: [],
+          isFinal,
+        });
       // REQUEST_TIMED_OUT is kept for an unknown outcome.
       if (result.code === 'unavailable' && result.outcome === 'aborted')
         return respond({
