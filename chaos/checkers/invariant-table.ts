@@ -88,7 +88,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   A6: 'deliveries respect prefetch, priority and order',
   A7: 'a request is refused, and a message returned, only for a reason',
   A8: "a queue's counters agree with what the clients saw",
-  A9: 'a consumer gets nothing more 1 s after its node has removed its read permission',
+  A9: 'a consumer gets nothing more, and a schedule sends nothing more, 1 s after its node has removed the permission',
   A10: 'a queue stores each send, and each forwarded copy, once',
   A11: 'the sends and acknowledgements of a transaction take effect together or not at all',
   A12: 'a node whose metadata may be old never says that something does not exist',

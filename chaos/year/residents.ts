@@ -94,10 +94,26 @@ const bulk: Resident = async (site) => {
   };
 };
 
+/** A subscription's worker that is down between its runs, for longer than the default retention. */
+const subscriber: Resident = async (site) => {
+  await site.createTopic('idle_subscriber', { 'queue.mode': 'subscriptions' });
+  const topic = await site.connect(site.user('subscriber')).fanout('idle_subscriber');
+  const subscription = await topic.subscribe('billing');
+  await topic.send('backlog');
+  return async () => {
+    const messages = await subscription.receive({ max: 10, wait: '10s' });
+    checked('Y3');
+    if (messages.length === 0) violated('Y3', 'the unfinished message of an idle subscription is gone');
+    await Promise.all(messages.map((message) => message.ack()));
+    await topic.send('backlog');
+  };
+};
+
 export const RESIDENTS: Readonly<Record<string, Resident>> = {
   ...Object.fromEntries(CLIENT_NAMES.map((name) => [name, pair(name)])),
   remoting,
   bulk,
+  subscriber,
   share: (site) => shareGroup(site, site.user('share-consumer'), 'idle_share'),
 };
 

@@ -11,7 +11,7 @@ const homeOf = (key) => partitionOfKey(Buffer.from(key), 4);
 
 function withAdmin(options, plot) {
   return withClient(options, (rig) => {
-    const admin = new AdminClient(rig.cluster.client('admin'));
+    const admin = new AdminClient(rig.cluster.client('operator'));
     return plot({ ...rig, admin, grow: (name, count = 4) => rig.run(admin.createPartitions(name, count)) });
   });
 }

@@ -188,8 +188,8 @@ async function schedule(context: ScenarioContext, user: User, revocations: Revoc
   for (let isSet = false; !isSet && context.isBusy(); await user.pause(200)) {
     const client = await user.connect(() => new HttpClient(), 'http', 1 + user.random.below(stage.nodes));
     client.headers = { authorization: `Basic ${btoa(`${READER}:${PASSWORD}`)}` };
-    const put = client.request('PUT', `/queues/${topic}/schedules/tick`, { every: '1s', value: 'tick' });
-    await untilClosed(put.then(({ status }) => (isSet = status === 200)));
+    const set = client.request('POST', `/queues/${topic}/schedules`, { name: 'tick', every: '1s', value: 'tick' });
+    await untilClosed(set.then(({ status }) => (isSet = status < 300)));
     client.destroy();
   }
   for (const runsAt = new Map<number, number>(); context.isBusy(); await user.sleep(LOOK_MS))

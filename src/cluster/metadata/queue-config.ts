@@ -179,7 +179,7 @@ export const QUEUE_CONFIGS: readonly ConfigDefinition[] = [
     QUEUE_MODE,
     choice('none', 'queue', 'subscriptions'),
     'none',
-    'queue: one subscription, and messages stay until finished. subscriptions: one per group, with normal retention. Fixed at creation.',
+    'queue: one subscription, and messages stay until finished. subscriptions: one per group, with retention. Fixed at creation.',
   ),
   config(
     'queue.dedupe.window.ms',

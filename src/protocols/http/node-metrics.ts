@@ -292,14 +292,19 @@ function flowMetrics(
   ];
 }
 
-function retentionMetrics({ queueEngine }: ObservedNode): MetricSample[] {
+/** Has a series for each partition of `reported`, and for the largest holds beyond those. */
+function retentionMetrics(
+  { queueEngine }: ObservedNode,
+  reported: readonly { readonly topic: string; readonly partition: string }[],
+): MetricSample[] {
   const help = 'Bytes that are kept beyond the default retention for unfinished messages.';
-  return queueEngine.retention
-    .holds()
-    .slice(0, SUBSCRIPTIONS_MAX)
-    .map(({ partition: { id }, bytes }) =>
-      gauge('queue_overdue_bytes', help, bytes, { topic: id.topic, partition: String(id.index) }),
-    );
+  const holds = queueEngine.retention.holds().slice(0, SUBSCRIPTIONS_MAX);
+  const rows = [
+    ...reported.map(({ topic, partition }) => ({ topic, partition, bytes: 0 })),
+    ...holds.map(({ partition: { id }, bytes }) => ({ topic: id.topic, partition: String(id.index), bytes })),
+  ];
+  const byPartition = new Map(rows.map((row) => [`${row.topic} ${row.partition}`, row]));
+  return [...byPartition.values()].map(({ bytes, ...labels }) => gauge('queue_overdue_bytes', help, bytes, labels));
 }
 
 /** The totals are replicated and move with a partition's leader, so each partition has its own series. */
@@ -329,7 +334,10 @@ export function* queueMetrics(node: ObservedNode): Steps<readonly MetricSample[]
       gauge('queue_dedupe_ids', 'Deduplication ids that a topic remembers.', ids, { topic }),
     ),
     ...largest.flatMap(({ flow, labels }) => flowMetrics(flow, labels)),
-    ...retentionMetrics(node),
+    ...retentionMetrics(
+      node,
+      largest.map(({ labels }) => labels),
+    ),
     gauge('queue_partitions_omitted', 'Queue partitions over the series limit.', led.length - largest.length),
   ];
 }

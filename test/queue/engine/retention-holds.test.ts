@@ -53,7 +53,7 @@ it.each([
 ])('obeys the same retention if %s sets it', (_who, options, resource, key) =>
   withWeeks(options, async ({ cluster, run, abandoned, passWeek, drain, logged, findings }) => {
     const billing = await abandoned('orders', ['a', 'b']);
-    const admin = new AdminClient(cluster.client('admin'));
+    const admin = new AdminClient(cluster.client('operator'));
     if (resource !== null) await run(admin.alterConfigs(resource, [{ key, value: String(WEEK_MS) }]));
     await passWeek();
     expect(await drain(billing)).toEqual([]);

@@ -3,6 +3,8 @@ import { expect, it } from 'vitest';
 import { aclRemove } from '../../../src/cli/commands/acl.ts';
 import { userDelete } from '../../../src/cli/commands/user.ts';
 import { AdminClient, openClient } from '../../../src/client/index.ts';
+import { passwordLogin } from '../../../src/client/sasl.ts';
+import { NodeCrypto } from '../../../src/platform/runtime/index.ts';
 import { scheduleMetrics } from '../../../src/protocols/http/node-metrics.ts';
 import { acl, passwordOf, SaslCluster } from '../../security/sasl-cluster.ts';
 
@@ -10,7 +12,7 @@ async function start() {
   const cluster = await SaslCluster.start();
   const run = (work) => cluster.wait(work, 60_000);
   const connect = (username) =>
-    cluster.client(username, { sasl: { mechanism: 'PLAIN', username, password: passwordOf(username) } });
+    cluster.client(username, { sasl: passwordLogin(new NodeCrypto(), 'PLAIN', username, passwordOf(username)) });
   const kafka = connect('admin');
   const queue = await run(openClient(kafka, () => undefined).queue('payouts'));
   await cluster.setAcls([acl('write', 'topic', 'payouts')]);
