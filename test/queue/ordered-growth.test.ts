@@ -71,7 +71,7 @@ it.each(['send', 'commit', 'publish'])('stores no %s by the old count that races
     const { internal } = cluster.node((leader % 3) + 1).node.queues;
     const send = {
       send: (value) => queue.send(value, { key }),
-      commit: (value) => client.atomically((tx) => void tx.send('q', value, { key })),
+      commit: (value) => client.atomically((tx) => void tx.send(queue, value, { key })),
       publish: (value) => internal.publish('q', { key: Buffer.from(key), value: Buffer.from(value) }),
     }[path];
     // A second pause holds the first message back until the growth is over.

@@ -123,6 +123,7 @@ console.log('ok: throughput and lag match the workload');
 const queues = await connect(`127.0.0.1:${nodes[0].kafka}`);
 const jobs = await queues.queue('jobs');
 await queues.queue('jobs.dlq', { maxLength: 1 });
+await (await queues.queue('reports')).schedule('yearly', '@yearly', 'report');
 
 await expectData('ALERTS{alertname="FlotillaBackupMissing"}');
 const backup = ['backup', 'create', '--to', join(directory, 'backups'), '--bootstrap', `127.0.0.1:${nodes[0].kafka}`];

@@ -45,8 +45,8 @@ it('blocks the runs while the ACL is gone, also after a restart, and says why', 
     expect.stringContaining('yearly'),
   ]);
   expect(await problems()).toEqual(Array(2).fill(expect.stringContaining('User:alice may not write to payouts')));
-  await cluster.stop(1);
-  await cluster.start(1);
+  await run(cluster.stop(1));
+  await run(cluster.start(1));
   await cluster.untilReady();
   expect(await runsIn3s()).toBe(0);
   const { node } = cluster.node(1);
