@@ -34,7 +34,7 @@ export async function growOrderedQueue(context: ScenarioContext): Promise<void> 
   });
   context.spawn('ordered-worker', async (user) => {
     const handler = async (message: QueueMessage): Promise<void> => {
-      const [number, own] = [Number(message.text()), unfinished.get(String(message.key)) ?? new Set()];
+      const [number, own] = [Number(message.text()), unfinished.get(String(message.key)) ?? new Set<number>()];
       const overtaken = [...own].find((each) => each < number);
       checked('Q7');
       if (overtaken !== undefined && isOwed())

@@ -202,7 +202,7 @@ export interface BindingDeclaration {
 }
 
 /** `headers` may hold the `flotilla-*` options, for every kind of queue. Those that only the broker may write are dropped. */
-export interface RoutedMessage extends Omit<NewMessage, 'partition' | 'transient'> {
+export interface RoutedMessage extends Omit<NewMessage, 'placeBy' | 'partition' | 'transient'> {
   /** Empty: the default exchange, which routes to the queue or topic that the key names. */
   readonly exchange: string;
   readonly routingKey: string;
