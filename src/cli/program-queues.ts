@@ -6,7 +6,7 @@ import type { On } from './program-shared.ts';
 
 const INT32_MAX = 0x7fff_ffff;
 const MESSAGES_MAX = 10_000;
-const PURGED_STATES = ['ready', 'delayed', 'buried', 'completed', 'failed', 'removed'] as const;
+const PURGED_STATES = ['ready', 'delayed', 'buried', 'waiting', 'completed', 'failed', 'removed'] as const;
 
 const withGroup = (command: Command): Command =>
   command.option('-g, --group <group>', 'the subscription of this group, on a topic with subscriptions');
@@ -64,7 +64,7 @@ function addQueueAdmin(queue: Command, on: On): void {
     async (context, [name = '']) => (await load()).describeQueue(context, name),
   );
   const purge = withGroup(
-    onQueue(queue, 'purge', 'discard all ready, delayed and buried messages, or jobs by state and age'),
+    onQueue(queue, 'purge', 'discard all ready, delayed, buried and waiting messages, or jobs by state and age'),
   )
     .option(
       '--state <state>',
@@ -119,6 +119,9 @@ function addJobCommands(queue: Command, on: On): void {
   on(onJob('retry', 'run one buried or dead-lettered job again'), async (context, [name = ''], options) =>
     (await load()).retryJob(context, name, options),
   );
+  const tree = common(queue.command('tree').description("show a job's children, level by level").argument('<id>'));
+  examples(tree, ['queue tree videos:0:17']);
+  on(tree, async (context, [id = '']) => (await import('./commands/queue-tree.ts')).showTree(context, id));
 }
 
 function addPause(queue: Command, on: On): void {
@@ -208,8 +211,8 @@ function addQueueMessages(queue: Command, on: On): void {
   const peek = withGroup(onQueue(queue, 'peek', 'show unfinished messages without locking them'))
     .option(
       '--state <state>',
-      'ready, delayed, acquired or buried (default: all)',
-      choice('--state', ['ready', 'delayed', 'acquired', 'buried']),
+      'ready, delayed, acquired, buried or waiting (default: all)',
+      choice('--state', ['ready', 'delayed', 'acquired', 'buried', 'waiting']),
     )
     .option('-n, --max <count>', 'most messages to show (default 10)', wholeNumber('--max', 1, MESSAGES_MAX));
   on(peek, async (context, [name = ''], options) => (await load()).peekQueue(context, name, options));

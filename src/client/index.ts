@@ -104,3 +104,6 @@ export { ImportAdmin, importingTopics } from './import-admin.ts';
 export type { ImportedPartition, ImportedRun, ImportingTopic, NewImportedTopic } from './import-admin.ts';
 export { DESCRIBE_NODE } from './first-node.ts';
 export type { NodeDescription } from './client-options.ts';
+export { CommitError } from './queue/commit-error.ts';
+export { readChildren, readTreeNode } from './queue/child-requests.ts';
+export type { ListedChild, TreeNode } from './queue/child-requests.ts';

@@ -1,11 +1,11 @@
 /** The states by which clients list, count and purge jobs, and how the cause of a job's end maps to one. */
 
 /** In the order of a list. */
-export const UNFINISHED_STATES = ['ready', 'delayed', 'acquired', 'buried', 'forwarding'] as const;
+export const UNFINISHED_STATES = ['ready', 'delayed', 'acquired', 'buried', 'waiting', 'forwarding'] as const;
 /** `failed`: dead-lettered. `removed`: finished by anything else but an acknowledgement. */
 export const FINISHED_STATES = ['completed', 'failed', 'removed'] as const;
 export const LISTED_STATES = [...UNFINISHED_STATES, ...FINISHED_STATES] as const;
-export const PURGED_STATES = ['ready', 'delayed', 'buried', ...FINISHED_STATES] as const;
+export const PURGED_STATES = ['ready', 'delayed', 'buried', 'waiting', ...FINISHED_STATES] as const;
 
 export type FinishedState = (typeof FINISHED_STATES)[number];
 export type ListedState = (typeof LISTED_STATES)[number];

@@ -31,7 +31,7 @@ export interface QueueAccounting {
   readonly dropped: number;
   /** Zeros are left out. */
   readonly droppedByCause: Readonly<Record<string, number>>;
-  /** Ready, delayed, acquired, buried, or on the way to another topic. */
+  /** Ready, delayed, acquired, buried, waiting, or on the way to another topic. */
   readonly pending: number;
 }
 

@@ -2,6 +2,8 @@
 import { QueueAdmin } from '../client/index.ts';
 import type { QueueDescription, SubscriptionCounts } from '../client/index.ts';
 import { readConsumerLetter } from '../message/index.ts';
+import { checkChildren } from './child-checks.ts';
+import type { StuckMessages } from './child-checks.ts';
 import type { CheckContext, StuckLimits } from './consumer-checks.ts';
 import { deadLetterQueuesAmong } from './dead-letter-queues.ts';
 import { counted, unchecked } from './finding.ts';
@@ -26,8 +28,8 @@ interface Check {
   fix(reading: Reading, context: CheckContext): string | Promise<string>;
 }
 
-const unfinished = ({ ready, delayed, acquired, buried }: SubscriptionCounts): number =>
-  ready + delayed + acquired + buried;
+const unfinished = ({ ready, delayed, acquired, buried, waiting }: SubscriptionCounts): number =>
+  ready + delayed + acquired + buried + waiting;
 const ageOf = ({ oldestAgeMs }: SubscriptionCounts): string => `${Math.round((oldestAgeMs ?? 0) / 1000)} s`;
 const nameOf = ({ queue, counts: { group } }: Reading): string =>
   `${queueLabel(queueNames(queue.name))}${group === null ? '' : `, group ${group}`}`;
@@ -100,6 +102,24 @@ function limited(findings: readonly Finding[], total = findings.length): readonl
   return [...findings.slice(0, FINDINGS_MAX), more];
 }
 
+/** Those that could be holding up a parent. */
+function stuckMessages(
+  readings: readonly Reading[],
+  earlier: ReadonlyMap<string, Reading>,
+  limits: StuckLimits,
+): readonly StuckMessages[] {
+  if (readings.every(({ counts }) => counts.waiting === 0)) return [];
+  return readings.flatMap((reading): readonly StuckMessages[] => {
+    const [{ queue, counts }, before] = [reading, earlier.get(keyOf(reading))];
+    if (counts.group !== null || queue.name.startsWith('__')) return [];
+    const isBlocked =
+      before !== undefined && counts.forwarding > 0 && FORWARDING.problem(before.counts, reading, limits) !== null;
+    return counts.buried > 0 || isBlocked
+      ? [{ topic: queue.name, state: counts.buried > 0 ? 'buried' : 'forwarding' }]
+      : [];
+  });
+}
+
 /** Reports nothing in a cluster without queues. */
 export async function checkQueues(context: CheckContext, limits: StuckLimits): Promise<readonly Finding[]> {
   const admin = new QueueAdmin(context.access.kafka);
@@ -129,7 +149,8 @@ export async function checkQueues(context: CheckContext, limits: StuckLimits): P
   const unread = second.flatMap(({ name, problem }) =>
     problem === null ? [] : [unchecked('backlogs', queueLabel(queueNames(name)), problem)],
   );
-  const findings = [...(await Promise.all(CHECKS.map(findingsOf))).flat(), ...limited(unread)];
+  const parents = await checkChildren(context, stuckMessages(readings, earlier, limits));
+  const findings = [...(await Promise.all(CHECKS.map(findingsOf))).flat(), ...parents, ...limited(unread)];
   if (findings.length > 0 || second.length === 0) return findings;
   return [
     {

@@ -90,3 +90,24 @@ it.each([{}, { commit: 'transaction' }])('waits for the rights on a dead-letter 
   expect((await stateWith('create'))[0]).toBe(0);
   await run(consumer.stop());
 });
+
+it("needs write and read on each child's queue for a wait, and read for its outcomes", async () => {
+  const { cluster, admin, alice, run, codeOf } = await start();
+  const [parents, work] = await run(Promise.all([admin.queue('parents'), admin.queue('work')]));
+  await run(parents.send('parent'));
+  const allow = (...operations) =>
+    cluster.setAcls([acl('read', 'topic', 'parents'), ...operations.map((each) => acl(each, 'topic', 'work'))]);
+  await allow('read');
+  const own = await run(alice.queue('parents'));
+  const [job] = await run(own.receive());
+  const wait = () => codeOf(job.waitFor('next', [{ queue: 'work', value: 1 }]));
+  expect(await wait()).toBe('TOPIC_AUTHORIZATION_FAILED');
+  await allow('write');
+  expect(await wait()).toBe('TOPIC_AUTHORIZATION_FAILED');
+  await allow('read', 'write');
+  expect(await wait()).toBeNull();
+  await run((await run(work.receive()))[0].ack({ result: 'secret' }));
+  await allow('write');
+  const [resumed] = await run(own.receive({ wait: '5s' }));
+  expect(await codeOf(resumed.children().next())).toBe('TOPIC_AUTHORIZATION_FAILED');
+});

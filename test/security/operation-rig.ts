@@ -58,6 +58,8 @@ export const REQUESTS = {
     http: ['POST /purge?state=delayed'],
   },
   list: { groups: BOTH, kafka: generic('list', { max: 9 }), http: ['GET /jobs'] },
+  children: { groups: QUEUE, kafka: generic('children', { ...DELAYED, from: 0, withResults: true }) },
+  tree: { groups: QUEUE, kafka: generic('tree', DELAYED), http: [`GET /tree?${AT}`] },
   findJobs: { groups: QUEUE, kafka: generic('findJobs', { jobIds: ['j'] }) },
   peek: {
     groups: BOTH,

@@ -1,6 +1,7 @@
 /** The scenarios of the job features of `flotilla/client`, by name. */
 import type { Scenario } from '../scenario.ts';
 import { bulkJobs } from './bulk.ts';
+import { childJobs } from './children.ts';
 import { jobHistory } from './history.ts';
 import { dedupeJobs } from './dedupe.ts';
 import { jobsFlow } from './flow.ts';
@@ -20,4 +21,5 @@ export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'jobs-schedule': scheduledJobs,
   'jobs-workers': jobWorkers,
   'jobs-bulk': bulkJobs,
+  'jobs-children': childJobs,
 };

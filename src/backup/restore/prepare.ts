@@ -28,6 +28,7 @@ import type { Opening } from './open-backup.ts';
 import { isCoordinatorTopic, planRestore, someOf } from './plan.ts';
 import type { RestorePlan, RestoreSelection, Target } from './plan.ts';
 import { sendMetadata } from './requests.ts';
+import { splitTreeWarnings } from './split-trees.ts';
 import { warningsOf } from './warnings.ts';
 
 export interface RestoreOptions extends RestoreSelection, Opening {
@@ -100,6 +101,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
   const checkpoint = (): void => checkInterrupt(options);
   const held = { image: whole, manifest, plan, target, source: new LogSource(repository), crypto, checkpoint };
   const stranded = await findStranded(held, (text) => warnings.push(text));
+  warnings.push(...(await splitTreeWarnings(held)));
   for (const text of warnings) onWarning?.(text);
   return { plan, target, source, coordinators, losses, stranded };
 }

@@ -19,6 +19,7 @@ import type { Cell } from '../output.ts';
 import { parseTime } from '../units.ts';
 import { statusTable } from './cluster.ts';
 import { requirePartition } from './partition.ts';
+import { oldestTree, treeText } from './queue-tree.ts';
 import { requireSource } from './queue.ts';
 import { lossTable, lossText } from './rescue-text.ts';
 
@@ -182,13 +183,19 @@ export async function explainQueue(
   const source = await requireSource(context, queue, group === undefined ? {} : { group });
   const found = await new QueueAdmin(context.access.kafka).returning(source, limit);
   const messages = found.map((each) => ({ id: messageId({ ...each, topic: queue }), ...each }));
-  const text = (): string => {
+  const waiting = group === undefined ? await attempt(context, oldestTree(context, queue)) : null;
+  if (waiting instanceof CliError) context.note(`flotilla: waiting jobs are not shown: ${waiting.message}`);
+  const tree = waiting instanceof CliError ? null : waiting;
+  const returned = (): string => {
     if (messages.length === 0) return 'no unfinished message has returned more than once';
     const rows = messages.map(({ id, returns, reason }) => [id, returns, reason]);
     const reasons = messages.map(({ reason }) => reason);
     return withLegend(table(['message', 'returns', 'last cause'], rows), reasons, RETURN_REASONS);
   };
-  await show(context, { value: { queue, group: group ?? null, messages }, items: messages, table: text });
+  const text = (): string =>
+    tree === null ? returned() : `${returned()}\n\nthe oldest waiting job:\n\n${treeText(tree)}`;
+  const value = { queue, group: group ?? null, messages, ...(tree && { oldestWaiting: tree }) };
+  await show(context, { value, items: messages, table: text });
 }
 
 export async function pastStatus(context: CliContext, time: string): Promise<number> {

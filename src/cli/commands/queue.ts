@@ -190,8 +190,8 @@ export async function listQueues(context: CliContext, filter: QueueFilter = {}):
 }
 
 function accountingOf(counts: SubscriptionCounts): QueueAccounting {
-  const { ready, delayed, acquired, buried, forwarding, uncommitted } = counts;
-  return queueAccounting({ ...counts, states: { ready, delayed, acquired, buried, forwarding, uncommitted } });
+  const { ready, delayed, acquired, buried, waiting, forwarding, uncommitted } = counts;
+  return queueAccounting({ ...counts, states: { ready, delayed, acquired, buried, waiting, forwarding, uncommitted } });
 }
 
 function withAccounting(found: QueueDescription): object {
@@ -242,6 +242,7 @@ async function subscriptionText(context: CliContext, counts: SubscriptionCounts)
     ...Object.entries(counts.configs),
     ...(await groupDefaults(context, counts)),
     ...COUNT_HEADERS.map((header, at) => [header, cells[at] ?? null] as const),
+    ...(counts.waiting > 0 ? [['waiting', counts.waiting] as const] : []),
     ['forwarding', counts.forwarding],
     ...Object.entries(finishedCounts(counts)),
     ...counts.deadLetterQueues.map((name) => ['dead letters', queueLabel(queueNames(name))] as const),

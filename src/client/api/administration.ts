@@ -133,12 +133,13 @@ export async function describeQueue(kafka: KafkaClient, name: string): Promise<Q
   if ((await findTopic(kafka, name)) === null) return null;
   const queue = await requireQueue(kafka, name, true);
   const subscriptions = queue.subscriptions.map(
-    ({ group, ready, delayed, acquired, buried, consumers, oldestAgeMs }) => ({
+    ({ group, ready, delayed, acquired, buried, waiting, consumers, oldestAgeMs }) => ({
       group,
       ready,
       delayed,
       acquired,
       buried,
+      waiting,
       consumers,
       oldestAge: oldestAgeMs,
     }),

@@ -6,10 +6,11 @@ import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { queueOperation } from './queue-operation.ts';
 import { sourceName } from './queue-requests.ts';
+import { knowsWaits } from './commit-call.ts';
 import type { QueueSource } from './queue-requests.ts';
 import { onQueueNode } from './queue-route.ts';
 
-export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried'] as const;
+export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried', 'waiting'] as const;
 export type PeekState = (typeof PEEK_STATES)[number];
 export type PeekedMessage = Decoded<typeof API_TABLE.queuePeek.schema.response>['messages'][number] & {
   readonly topicId: string;
@@ -103,8 +104,9 @@ function description(
     configs: valuesOf(configs),
     problem,
     subscriptions: subscriptions.map(({ group, states, bytes, consumers, oldestTimestamp, ...rest }) => {
-      const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0, uncommitted = 0 } = byName(states);
-      const counts = { ready, delayed, acquired, buried, forwarding, uncommitted, bytes, consumers };
+      const { ready = 0, delayed = 0, acquired = 0, buried = 0, ...others } = byName(states);
+      const { waiting = 0, forwarding = 0, uncommitted = 0 } = others;
+      const counts = { ready, delayed, acquired, buried, waiting, forwarding, uncommitted, bytes, consumers };
       const oldestAgeMs = oldestTimestamp < 0 ? null : Math.max(0, Math.round(now - oldestTimestamp));
       return {
         group: group === '' ? null : group,
@@ -168,6 +170,7 @@ export class QueueAdmin {
         ? { state: which.state, maxMessages: which.max, partition: 0, offset: 0 }
         : { state: '', maxMessages: 1, partition: which.partition, offset: which.offset };
     return onQueueNode(this.#kafka, topic, async (node) => {
+      if (wanted.state === 'waiting' && !knowsWaits(await this.#kafka.link(node))) return [];
       const request = { topic, group, maxBytes: QUEUE_LIMITS.bytes, ...wanted };
       const response = await this.#kafka.on(node, API_TABLE.queuePeek.schema, request);
       refuseUnlessOk(response.errorCode, `peek at ${sourceName(source)}`, response.errorMessage);

@@ -7,6 +7,7 @@ import { apiUrl } from '../state/api.ts';
 import type { Api, Query } from '../state/api.ts';
 import { counted, time, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
+import { JobTree } from './queue-tree.tsx';
 
 const TONES: Readonly<Record<string, Tone>> = { completed: 'ok', failed: 'bad', buried: 'bad', acquired: 'info' };
 
@@ -73,7 +74,7 @@ export function JobState({ topic, id }: { topic: string; id: Query }): VNode {
       <Badge tone={TONES[job.state] ?? 'plain'}>{job.state}</Badge>
       <span class="muted">
         {job.cause}, {counted(job.attempts, 'attempt')}
-        {job.dueAt !== null && `, due at ${time(job.dueAt)}`}
+        {job.dueAt !== null && job.state !== 'waiting' && `, due at ${time(job.dueAt)}`}
         {job.finishedAt !== null && `, finished at ${time(job.finishedAt)}`}
       </span>
     </span>
@@ -84,11 +85,12 @@ export function JobState({ topic, id }: { topic: string; id: Query }): VNode {
         <Empty>{visible(live.error.message)}</Empty>
       ) : (
         <Loaded live={live}>
-          {({ result, resultDropped, progress, errors }) => (
+          {({ result, resultDropped, progress, errors, inTree }) => (
             <div class="reports">
               {resultDropped !== null && <p>Its result was not stored: {visible(resultDropped)}</p>}
               <Reported label="Result" value={result} />
               <Reported label="Progress" value={progress} />
+              {inTree && <JobTree topic={topic} id={id} />}
               <AttemptErrors errors={errors} />
             </div>
           )}

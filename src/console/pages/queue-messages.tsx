@@ -37,12 +37,15 @@ function LastError({ message }: { message: Message }): VNode | null {
   );
 }
 
+const SHOWN_STATES = [...STATES, 'waiting'] as const;
+
 function Status({ message: { state, dueAt, lockLeftMs, runMs, deadLetter, cause } }: { message: Message }): VNode {
   if (state === 'forwarding') return <Badge tone="warn">forwarding</Badge>;
   if (dueAt !== null)
     return (
       <>
-        due in <b>{duration(Math.max(0, dueAt - Date.now()))}</b> <span class="muted">{time(dueAt)}</span>
+        {state === 'waiting' ? 'times out' : 'due'} in <b>{duration(Math.max(0, dueAt - Date.now()))}</b>{' '}
+        <span class="muted">{time(dueAt)}</span>
       </>
     );
   if (runMs !== null)
@@ -186,7 +189,7 @@ export function MessageTable({
 }
 
 interface Page {
-  readonly state: (typeof STATES)[number];
+  readonly state: (typeof SHOWN_STATES)[number];
   readonly counts: Api<'Subscription'>;
   readonly shown: number;
   /** Undefined while it shows the messages that are next, which have no pages. */
@@ -204,7 +207,7 @@ function NoMessages({ state, counts, next }: Page): VNode {
         {state} messages{contains !== undefined && ' match'}.
       </>
     );
-  const others = STATES.filter((each) => each !== state && figure(counts, each).value !== 0).map(
+  const others = SHOWN_STATES.filter((each) => each !== state && figure(counts, each).value !== 0).map(
     (each) => `${amountText({ of: figure(counts, each) })} ${each}`,
   );
   return (
@@ -238,7 +241,7 @@ export function Messages({
 }: QueuePartProps & { title: string; only?: (typeof STATES)[number] }): VNode {
   const { queue, counts } = props;
   const { state: wanted, contains, cursor, all } = usePlace().query;
-  const state = only ?? STATES.find((each) => each === wanted) ?? 'ready';
+  const state = only ?? SHOWN_STATES.find((each) => each === wanted) ?? 'ready';
   const isBrowsing = (contains ?? cursor ?? all) !== undefined;
   const live = useLive<Api<'Peeked'> & Partial<Api<'Browsed'>>>(
     apiUrl(['queues', queue.topic, isBrowsing ? 'browse' : 'messages'], {
@@ -255,7 +258,7 @@ export function Messages({
       {only === undefined && (
         <Choice
           label="State"
-          values={STATES}
+          values={state === 'waiting' || counts.waiting > 0 ? SHOWN_STATES : STATES}
           value={state}
           onChange={(chosen) => setQuery({ state: chosen, cursor: null })}
         />

@@ -167,6 +167,7 @@ function Subscription({ queue, counts, tab }: QueuePartProps & { tab: string }):
           tone={counts.buried > 0 ? 'warn' : 'plain'}
           note="until kicked"
         />
+        {counts.waiting > 0 && <Stat label="Waiting" value={count(counts.waiting)} note="for their children" />}
         <Stat
           label="Forwarding"
           value={count(counts.forwarding)}

@@ -129,8 +129,15 @@ export function deadLetterCounter(view: QueueView): DeadLetterCounter {
     const topic = view.image().topicsByName.get(name);
     const states = topic !== undefined && queueMode(topic) === 'queue' ? await subscriptionStates(view, topic) : null;
     if (states?.kind !== 'ok') return Number.NaN;
-    const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = states.value[0]?.states ?? {};
-    return ready + delayed + acquired + buried + forwarding;
+    const {
+      ready = 0,
+      delayed = 0,
+      acquired = 0,
+      buried = 0,
+      waiting = 0,
+      forwarding = 0,
+    } = states.value[0]?.states ?? {};
+    return ready + delayed + acquired + buried + waiting + forwarding;
   };
   return async (queues) => {
     if (queues.length > COUNTED_QUEUES_MAX) return null;

@@ -8,6 +8,8 @@ import { cache, once, succeed } from '../../interop/client.ts';
 import { present } from '../../../raft/index.ts';
 import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
 import { Processes } from '../log/speed.ts';
+import { runFlows } from './bullmq-flows.ts';
+import type { BullFlows } from './bullmq-flows.ts';
 import type { Email, JobSystem } from './job-system.ts';
 
 const VERSION = '6.9.0';
@@ -30,12 +32,12 @@ interface BullMq {
   ) => { close(): Promise<void> };
 }
 
-function loadBullMq(): BullMq {
+function loadBullMq(): BullMq & BullFlows {
   const home = join(cache, 'bullmq');
   once(PACKAGES.join('-'), () =>
     succeed('BullMQ cannot be installed', 'npm', 'install', '--prefix', home, ...PACKAGES),
   );
-  return createRequire(join(home, 'index.js'))('bullmq') as BullMq;
+  return createRequire(join(home, 'index.js'))('bullmq') as BullMq & BullFlows;
 }
 
 async function startRedis(processes: Processes, port: number, dir: string): Promise<void> {
@@ -52,7 +54,8 @@ async function startRedis(processes: Processes, port: number, dir: string): Prom
 
 export async function startBullMq(): Promise<JobSystem> {
   succeed('Redis is missing (apt-get install redis-server)', 'redis-server', '--version');
-  const { Queue, Worker } = loadBullMq();
+  const bullMq = loadBullMq();
+  const { Queue, Worker }: BullMq = bullMq;
   const [port = 0] = await freePorts(1, '127.0.0.1', nodeRandom());
   const [processes, directory] = [new Processes(), mkdtempSync(join(tmpdir(), 'flotilla-redis-'))];
   await startRedis(processes, port, directory);
@@ -75,6 +78,7 @@ export async function startBullMq(): Promise<JobSystem> {
         unfinished: () => queue.getJobCountByTypes('waiting', 'active', 'delayed', 'failed'),
       });
     },
+    trees: (...args) => runFlows(bullMq, connection, ...args),
     async close() {
       await Promise.all(queues.map((queue) => queue.close()));
       await processes.kill();

@@ -1,6 +1,7 @@
 /** Flotilla's side of the comparison: three nodes with `flush=always`, one partition with three replicas, and the default prefetch. */
 import { connect } from '../../../src/client/connect.ts';
 import { startBenchCluster } from '../bench-cluster.ts';
+import { runTrees } from './children.ts';
 import type { Email, JobSystem } from './job-system.ts';
 
 export async function startFlotilla(): Promise<JobSystem> {
@@ -22,6 +23,7 @@ export async function startFlotilla(): Promise<JobSystem> {
         unfinished: async () => Object.values(await queue.counts()).reduce((sum: number, count: number) => sum + count),
       };
     },
+    trees: (...args) => runTrees(client, ...args),
     async close() {
       await client.close();
       await bench.close();

@@ -26,8 +26,17 @@ export interface JobQueue {
   unfinished(): Promise<number>;
 }
 
+/** Each parent waits for so many children, so many times. */
+export interface TreeShape {
+  readonly parents: number;
+  readonly children: number;
+  readonly stages: number;
+}
+
 export interface JobSystem {
   readonly name: string;
   queue(name: string, keepsResults: boolean): Promise<JobQueue>;
+  /** Resolves to the milliseconds from the first send until every parent has read its children's results. */
+  trees(name: string, shape: TreeShape, concurrency: number): Promise<number>;
   close(): Promise<void>;
 }

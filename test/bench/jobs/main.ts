@@ -2,13 +2,15 @@
  * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla and of BullMQ, without and with
  * results. One process sends in bulks and runs one worker. A round lasts from the first send until the last job is recorded as finished.
  * Then it times single jobs from send to handler, one after the other and with pauses. Last, for Flotilla alone, it times 1,000 gets and
- * cancels at once, and pages of a list of `--backlog` jobs. `--latency`, `--calls` and `--pages` run only those parts.
+ * cancels at once, and pages of a list of `--backlog` jobs. `--children` compares child jobs with BullMQ's flows.
+ * It, `--latency`, `--calls` and `--pages` run only their parts.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { Figures, figureTable, percentile, rounded } from '../figure.ts';
 import type { Figure } from '../figure.ts';
 import { measureAdmin } from './admin.ts';
 import { startBullMq } from './bullmq.ts';
+import { measureWaits, TREE_SHAPES } from './children.ts';
 import { startFlotilla } from './flotilla.ts';
 import { emailOf } from './job-system.ts';
 import type { JobQueue, JobSystem } from './job-system.ts';
@@ -123,6 +125,23 @@ async function compareLatency(
   }
 }
 
+/** The figures are times, so a ratio below 1 means that Flotilla is faster. */
+async function compareTrees(
+  systems: readonly JobSystem[],
+  load: Load,
+  figuresOf: (name: string) => Figures,
+): Promise<void> {
+  for (const [at, shape] of TREE_SHAPES.entries()) {
+    const times = systems.map((): number[] => []);
+    for (let round = 0; round <= load.rounds; round += 1)
+      for (const [index, system] of systems.entries()) {
+        const ms = await system.trees(`trees-${at}-${round}`, shape, load.concurrency);
+        if (round > 0) times[index]?.push(ms);
+      }
+    addMedians(systems, times, figuresOf(shape.name), 'ms');
+  }
+}
+
 async function main(): Promise<number> {
   const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
   const { values } = parseArgs({
@@ -134,6 +153,7 @@ async function main(): Promise<number> {
       latency: { type: 'boolean' },
       calls: { type: 'boolean' },
       pages: { type: 'boolean' },
+      children: { type: 'boolean' },
     },
   });
   const load = {
@@ -148,18 +168,20 @@ async function main(): Promise<number> {
   }
   const all: Figure[] = [];
   const figuresOf = (name: string): Figures => new Figures(name, 'always', (figure) => all.push(figure));
-  const isAll = [values.latency, values.calls, values.pages].every((part) => part === undefined);
-  const { latency = isAll, calls = isAll, pages = isAll } = values;
+  const isAll = [values.latency, values.calls, values.pages, values.children].every((part) => part === undefined);
+  const { latency = isAll, calls = isAll, pages = isAll, children = isAll } = values;
   const systems: JobSystem[] = [];
   try {
-    for (const start of latency ? [startFlotilla, startBullMq] : []) systems.push(await start());
+    for (const start of latency || children ? [startFlotilla, startBullMq] : []) systems.push(await start());
     for (const keepsResults of isAll ? [false, true] : [])
       await compare(systems, load, keepsResults, figuresOf(keepsResults ? 'with results' : 'no results'));
     for (const single of latency ? SINGLE_JOBS : [])
       await compareLatency(systems, load.rounds, single, figuresOf(single.name));
+    if (children) await compareTrees(systems, load, figuresOf);
   } finally {
     for (const system of systems) await system.close();
   }
+  if (children) await measureWaits(figuresOf('child jobs'));
   if (calls || pages) await measureAdmin({ calls, pages }, load, figuresOf);
   console.log(figureTable(all));
   return 0;

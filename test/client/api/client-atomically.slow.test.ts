@@ -9,7 +9,7 @@ import { CommitError } from '../../../src/client/queue/commit-error.ts';
 import { TransactionPool } from '../../../src/coordinators/transactions/index.ts';
 import { Partition } from '../../../src/partition/partition.ts';
 
-const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0 };
+const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0, waiting: 0 };
 
 async function start(options = {}) {
   const cluster = await startCluster({ nodes: 1, clock: 'virtual', seed: 1, ...options });

@@ -5,7 +5,7 @@ import { QuotaAdmin, receiveMessages } from '../../../src/client/index.ts';
 
 const upTo = (count) => Array.from({ length: count }, (_, index) => index);
 const sorted = (numbers) => numbers.toSorted((left, right) => left - right);
-const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0 };
+const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0, waiting: 0 };
 
 async function start({ nodes = 1 as 1 | 3, seed = 1, ...options } = {}) {
   const cluster = await startCluster({ nodes, clock: 'virtual', seed });
@@ -48,7 +48,7 @@ it('lets the caller settle received messages, and refuses an expired lock', asyn
   await cluster.pass(2500);
   const [again] = await run(queue.receive({ wait: '20s' }));
   expect([again.json(), again.attempts, await run(expired.ack())]).toEqual([3, 2, false]);
-  expect(await run(queue.counts())).toEqual({ ready: 0, delayed: 1, acquired: 1, buried: 1 });
+  expect(await run(queue.counts())).toEqual({ ready: 0, delayed: 1, acquired: 1, buried: 1, waiting: 0 });
 });
 
 it('renews the locks of slow handlers, and on stop finishes them and returns the rest uncounted', async () => {

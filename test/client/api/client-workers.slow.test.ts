@@ -5,7 +5,7 @@ import { startCluster } from '../../../chaos/testing.ts';
 import { BulkSendError } from '../../../src/client/api/jobs/bulk-send-error.ts';
 import { openClient } from '../../../src/client/index.ts';
 
-const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0 };
+const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0, waiting: 0 };
 const never = () => new Promise(() => {});
 const aborted = ({ signal }) =>
   new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason)));

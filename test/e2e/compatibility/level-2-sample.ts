@@ -26,7 +26,8 @@ export async function verifyLevel2Sample(brokers: string[]): Promise<void> {
   const client = await connect(brokers);
   try {
     const queue = await client.queue('jobs');
-    assert.deepEqual(await queue.counts(), { ready: 1, delayed: 1, acquired: 0, buried: 1 });
+    const { ready, delayed, acquired, buried } = await queue.counts();
+    assert.deepEqual([ready, delayed, acquired, buried], [1, 1, 0, 1]);
     const [message] = await queue.receive({ wait: '10s' });
     assert.deepEqual([message.text(), message.attempts], ['ready', 1]);
   } finally {

@@ -164,7 +164,10 @@ it("does not touch a handler's value while no results are kept", async () => {
     const worker = queue.work((job) => ((handled += 1), [value, circular][job.json()]));
     await cluster.until(() => handled === 2, 5000, 'both jobs');
     await run(worker.stop());
-    expect([touched, await run(queue.counts())]).toEqual([0, { ready: 0, delayed: 0, acquired: 0, buried: 0 }]);
+    expect([touched, await run(queue.counts())]).toEqual([
+      0,
+      { ready: 0, delayed: 0, acquired: 0, buried: 0, waiting: 0 },
+    ]);
     expect((await failure(queue.result(sent[0]))).message).toContain('keepResults is 0');
   });
 });

@@ -8,10 +8,11 @@ import { checkOptions, durationWithin, invalid, oneOf, text } from '../arguments
 import type { AtomicCommits } from '../atomic-commits.ts';
 import { sizeOf } from '../atomic-draft.ts';
 import type { MessagePlace } from '../message.ts';
-import type { ChildJob, ChildOutcome, WaitOptions } from './child-types.ts';
+import type { ChildOutcome, WaitOptions } from './child-types.ts';
 import type { ChildCalls, Enlistment, OutcomePage } from './held-message.ts';
 import { queueRecord } from './queue-handles.ts';
 import type { QueueContext } from './queue-handles.ts';
+import type { ChildJob } from './queue-types.ts';
 
 const DEFAULT_TIMEOUT_MS = 86_400_000;
 

@@ -1,15 +1,6 @@
 /** The public types of `flotilla/client` for child jobs. */
 import type { Duration } from '../topics/topic-types.ts';
-import type { DedupeOptions } from './dedupe-types.ts';
-import type { Sender, SendOptions } from './queue-types.ts';
 import type { AttemptError } from './result-types.ts';
-
-export interface ChildJob {
-  /** A queue of the same client, or its name. */
-  readonly queue: Pick<Sender, 'name'> | string;
-  readonly value: unknown;
-  readonly options?: Omit<SendOptions, keyof DedupeOptions> | undefined;
-}
 
 export interface WaitOptions {
   /** Bytes or a JSON value of at most 64 KiB, which becomes `job.state`. */
@@ -36,15 +27,7 @@ export interface ChildOutcome<Result = unknown> {
   readonly resultDropped: string | null;
 }
 
-/** Of a job's last wait. */
-export interface ChildCounts {
-  readonly total: number;
-  readonly unfinished: number;
-  readonly completed: number;
-  readonly failed: number;
-}
-
-export interface Parenting {
+export interface Parenting<Child> {
   /** What the job's last `waitFor` named. Null before the first. */
   readonly stage: string | null;
   /** The `state` of that wait. */
@@ -53,7 +36,7 @@ export interface Parenting {
    * Sends all children and suspends the job, or does neither. It uses no attempt. Once they have finished, the job is delivered again
    * with this `stage`. Rejects with a `CommitError`; unless its outcome is unknown, the job then stays locked.
    */
-  waitFor(stage: string, children: readonly ChildJob[], options?: WaitOptions): Promise<void>;
+  waitFor(stage: string, children: readonly Child[], options?: WaitOptions): Promise<void>;
   /** The outcomes of the last wait, in the order of sending. */
   children<Result = unknown>(): AsyncIterable<ChildOutcome<Result>>;
 }

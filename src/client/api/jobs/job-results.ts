@@ -9,6 +9,7 @@ import { MESSAGE_BATCH_MAX } from '../../../kafka-wire/index.ts';
 import { decodeReport, DEFAULT_RESULTS_MS, readErrors } from '../../../message/index.ts';
 import { ClientError } from '../../client-error.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
+import { readTreeNode } from '../../queue/child-requests.ts';
 import { applyConfigs } from '../../queue/declare.ts';
 import { getJobs } from '../../queue/job-requests.ts';
 import type { FoundJob } from '../../queue/job-requests.ts';
@@ -19,7 +20,7 @@ import { checkOptions, durationWithin, invalid } from '../arguments.ts';
 import { messageId, RecordMessage } from '../message.ts';
 import type { MessagePlace } from '../message.ts';
 import { onAbort } from '../shared-abort.ts';
-import type { AttemptError, Job, JobState, ResultOptions } from './result-types.ts';
+import type { AttemptError, Job, JobInTree, JobState, ResultOptions } from './result-types.ts';
 
 const LONG_WAIT_MS = 1000;
 const SHORT_WAIT_MS = 25;
@@ -73,13 +74,19 @@ export async function getPlacedJobs(
   kafka: KafkaClient,
   source: QueueSource,
   { partition, offsets }: { readonly partition: number; readonly offsets: readonly number[] },
-): Promise<readonly (Job | null)[]> {
-  const jobs: (Job | null)[] = [];
+): Promise<readonly (JobInTree | null)[]> {
+  const jobs: (JobInTree | null)[] = [];
   while (jobs.length < offsets.length) {
     const { topicId, messages } = await getJobs(kafka, source, partition, offsets.slice(jobs.length));
     if (messages.length === 0) throw new ClientError('protocol', 'empty MessageGet response');
-    for (const found of messages)
-      jobs.push(found.state === 'unknown' ? null : jobOf(source.topic, topicId, partition, found));
+    const inTrees = messages.filter(({ isInTree }) => isInTree);
+    const nodes = await Promise.all(inTrees.map(({ offset }) => readTreeNode(kafka, { ...source, partition, offset })));
+    const nodeOf = new Map(inTrees.map((found, at) => [found, nodes[at]]));
+    for (const found of messages) {
+      const { parent = null, wait = null } = nodeOf.get(found) ?? {};
+      const relatives = { parent, stage: wait?.stage ?? null, children: wait?.children ?? null };
+      jobs.push(found.state === 'unknown' ? null : { ...jobOf(source.topic, topicId, partition, found), ...relatives });
+    }
   }
   return jobs;
 }
@@ -88,7 +95,7 @@ export async function getJob(
   kafka: KafkaClient,
   source: QueueSource,
   { partition, offset }: MessagePlace,
-): Promise<Job | null> {
+): Promise<JobInTree | null> {
   return (await getPlacedJobs(kafka, source, { partition, offsets: [offset] }))[0] ?? null;
 }
 

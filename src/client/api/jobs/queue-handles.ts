@@ -54,7 +54,7 @@ import type {
   WorkOptions,
 } from './queue-types.ts';
 import { redrive } from './redrive.ts';
-import type { Job, JobPage, JobRef, ListOptions, ResultOptions } from './result-types.ts';
+import type { JobInTree, JobPage, JobRef, ListOptions, ResultOptions } from './result-types.ts';
 import type { Schedule, When } from './schedule-types.ts';
 import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
 import type { ScheduleTarget } from './schedules.ts';
@@ -232,7 +232,7 @@ class SourceHandle implements Receiver {
     return received.map((each) => unread.add(this.name, each, this.#holder));
   }
 
-  async get(job: JobRef): Promise<Job | null> {
+  async get(job: JobRef): Promise<JobInTree | null> {
     return this.#onJob('job', job, this.#jobs.get);
   }
 
@@ -335,8 +335,8 @@ class SourceHandle implements Receiver {
     checkOptions('counts', options, ['finished']);
     const withFinished = flag('finished', options.finished ?? false);
     const described = await this.#describe();
-    const { ready, delayed, acquired, buried } = described;
-    return { ready, delayed, acquired, buried, ...(withFinished && finishedCounts(described)) };
+    const { ready, delayed, acquired, buried, waiting } = described;
+    return { ready, delayed, acquired, buried, waiting, ...(withFinished && finishedCounts(described)) };
   }
 
   async #describe(): Promise<SubscriptionCounts> {

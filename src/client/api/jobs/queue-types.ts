@@ -67,6 +67,13 @@ export interface SendOptions extends RetryOptions, DedupeOptions {
   readonly keys?: readonly string[] | undefined;
 }
 
+export interface ChildJob {
+  /** A queue of the same client, or its name. */
+  readonly queue: Pick<Sender, 'name'> | string;
+  readonly value: unknown;
+  readonly options?: Omit<SendOptions, keyof DedupeOptions> | undefined;
+}
+
 export interface ScheduleOptions extends TimingOptions, Omit<SendOptions, 'key' | 'deliverAt'> {}
 
 export interface DeadLetter {
@@ -86,7 +93,7 @@ export interface DeadLetter {
  * A locked message. `ack`, `retry`, `postpone`, `reject` and `bury` resolve to true once committed, and only the first of them counts.
  * False means that this is not confirmed, usually because the lock had expired: the message may be delivered again.
  */
-export interface QueueMessage<Data = unknown, Result = unknown> extends Message, Parenting {
+export interface QueueMessage<Data = unknown, Result = unknown> extends Message, Parenting<ChildJob> {
   json<T = Data>(): T;
   /** 1 on the first delivery. */
   readonly attempts: number;
@@ -150,6 +157,8 @@ export interface QueueCounts {
   readonly delayed: number;
   readonly acquired: number;
   readonly buried: number;
+  /** For their children. */
+  readonly waiting: number;
 }
 
 /** Totals since the queue or subscription was created. A purge or a retry does not lower them. */
@@ -172,8 +181,8 @@ export interface CancelOptions {
 }
 
 export interface PeekOptions {
-  /** Default: all four, in this order. */
-  readonly state?: 'ready' | 'delayed' | 'acquired' | 'buried' | undefined;
+  /** Default: all five, in this order. */
+  readonly state?: 'ready' | 'delayed' | 'acquired' | 'buried' | 'waiting' | undefined;
   /** Default: 10. */
   readonly max?: number | undefined;
 }
@@ -198,8 +207,8 @@ export interface RedriveOptions {
 }
 
 export interface PurgeOptions {
-  /** Default: ready, delayed and buried. `'failed'` discards this queue's dead letters. */
-  readonly state?: 'ready' | 'delayed' | 'buried' | 'completed' | 'failed' | 'removed' | undefined;
+  /** Default: ready, delayed, buried and waiting. `'failed'` discards this queue's dead letters. */
+  readonly state?: 'ready' | 'delayed' | 'buried' | 'waiting' | 'completed' | 'failed' | 'removed' | undefined;
   /** Only unfinished jobs that were sent, or finished ones that were finished, longer ago than this. */
   readonly olderThan?: Duration | undefined;
   /** Also makes all finished messages unreadable. */
@@ -243,7 +252,7 @@ export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls
   kick(options?: KickOptions): Promise<number>;
   /** Unfinished messages, without locking them. */
   peek(options?: PeekOptions): Promise<PeekedMessage[]>;
-  /** Discards the ready, delayed and buried messages, and resolves to their number. Later messages stay. */
+  /** Discards the ready, delayed, buried and waiting messages, and resolves to their number. Later messages stay. */
   purge(options?: PurgeOptions): Promise<number>;
   /** Brings this queue's dead letters back. On a dead-letter queue, it returns the ones in it to their origins. */
   redrive(options?: RedriveOptions): Promise<RedriveResult>;

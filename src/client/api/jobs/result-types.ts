@@ -37,7 +37,7 @@ export interface Job<Data = unknown, Result = unknown> {
   readonly attempts: number;
   /** Null once it is finished, unless the history has it. `list` gives a failed job's dead letter. */
   readonly message: (Omit<Message, 'json'> & { json<T = Data>(): T }) | null;
-  /** Milliseconds since 1970, while it is delayed. */
+  /** Milliseconds since 1970: its due time while it is delayed, and its deadline while it is waiting. */
   readonly dueAt: number | null;
   readonly finishedAt: number | null;
   /** Of the last ten attempts, oldest first. */
@@ -48,6 +48,24 @@ export interface Job<Data = unknown, Result = unknown> {
   readonly result: Result | undefined;
   /** Why `result` is missing, if the handler's value was too large or had no JSON form. */
   readonly resultDropped: string | null;
+}
+
+/** Of a job's last wait. */
+export interface ChildCounts {
+  readonly total: number;
+  readonly unfinished: number;
+  readonly completed: number;
+  readonly failed: number;
+}
+
+/** What `get` gives. */
+export interface JobInTree<Data = unknown, Result = unknown> extends Job<Data, Result> {
+  /** The id of the job that waits for it, or has yet to use its outcome. */
+  readonly parent: string | null;
+  /** Of its last wait, until it is finished. */
+  readonly stage: string | null;
+  /** Null without a stage, or if a leader of the children does not respond. */
+  readonly children: ChildCounts | null;
 }
 
 export interface ListOptions {
@@ -82,7 +100,7 @@ export interface Results<Data = unknown, Result = unknown> {
    */
   result(job: JobRef, options?: ResultOptions): Promise<Result>;
   /** Null if there is no such job. A finished one is known for as long as `keepResults` or `history` says. */
-  get(job: JobRef): Promise<Job<Data, Result> | null>;
+  get(job: JobRef): Promise<JobInTree<Data, Result> | null>;
   /** One page of jobs, state by state. Finished ones are listed for as long as they are kept. */
   list(options?: ListOptions): Promise<JobPage<Data, Result>>;
 }

@@ -9,7 +9,7 @@ import type { BatchPlan } from '../../queue/turn-batches.ts';
 import type { MessagePlace } from '../message.ts';
 import { findJobs } from './job-ids.ts';
 import { getPlacedJobs } from './job-results.ts';
-import type { Job } from './result-types.ts';
+import type { JobInTree } from './result-types.ts';
 
 type Places = readonly [MessagePlace, ...MessagePlace[]];
 
@@ -50,7 +50,7 @@ async function retry(kafka: KafkaClient, source: QueueSource, places: Places): P
 
 export class SingleJobs {
   readonly find: TurnBatches<string, MessagePlace | null>;
-  readonly get: TurnBatches<MessagePlace, Job | null>;
+  readonly get: TurnBatches<MessagePlace, JobInTree | null>;
   readonly cancel: TurnBatches<MessagePlace, boolean>;
   readonly cancelRunning: TurnBatches<MessagePlace, boolean>;
   readonly promote: TurnBatches<MessagePlace, boolean>;

@@ -21,6 +21,7 @@ export interface DeliveryHost {
   holds(offset: number, token: number): boolean;
   /** Reads an unfinished message from where it is now. */
   locate(offset: number): Found;
+  mayAddHeaders(): boolean;
   /** For this delivery only. Null: they cannot be read. */
   addedHeaders(offset: number): readonly RecordHeader[] | Promise<readonly RecordHeader[] | null> | null;
   giveBack(receipts: readonly Receipt[], delayMs?: number): void;
@@ -35,6 +36,7 @@ export interface Loaded {
 
 /** A job whose wait is damaged is tried again after this long. */
 const UNREADABLE_MS = 5000;
+const NO_HEADERS: readonly RecordHeader[] = [];
 
 function receiptsOf({ first, last, token }: Grant): Receipt[] {
   return Array.from({ length: last - first + 1 }, (_, index) => ({ offset: first + index, token }));
@@ -182,6 +184,7 @@ export class DeliveryPipeline {
   ): Promise<Loaded['deliveries']> {
     const host = this.#host;
     const held = new HeldMessages<Delivery>(keepsBatches);
+    const mayAddHeaders = host.mayAddHeaders();
     let hasWaited = false;
     let prefetched = 0;
     let storedBytes = 0;
@@ -204,7 +207,7 @@ export class DeliveryPipeline {
         hasWaited ||= found instanceof Promise || found === null;
         if (found instanceof Promise) found = await found;
         found ??= await host.locate(offset);
-        let added = host.addedHeaders(offset);
+        let added = mayAddHeaders ? host.addedHeaders(offset) : NO_HEADERS;
         hasWaited ||= added instanceof Promise;
         if (added instanceof Promise) added = await added;
         if (added === null) host.giveBack([{ offset, token }], UNREADABLE_MS);

@@ -30,3 +30,4 @@ export { MESSAGE_BYTES_MAX } from './publish-check.ts';
 export { encodeWait } from './wait-record.ts';
 export type { ChildBatch, Claim, NamedPartition, OffsetSpan, Wait } from './wait-record.ts';
 export type { FoundClaim, FoundWait, Tally, WaitingPosition, WaitListener, Waits } from './waits-api.ts';
+export { RelatedQueues } from './related-queues.ts';

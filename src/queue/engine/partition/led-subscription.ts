@@ -152,6 +152,7 @@ export class LedSubscription implements Subscription {
       isClosed: () => this.#closed,
       holds: (offset, token) => this.#machine.holds(offset, token),
       locate: (offset) => this.#locate(offset),
+      mayAddHeaders: () => !this.waits.isEmpty,
       addedHeaders: (offset) => this.waits.headers(offset),
       giveBack: (receipts, delayMs) =>
         void this.#change((machine) => machine.settle(receipts, { kind: 'return', delayMs })),

@@ -94,7 +94,6 @@ export class LedWaits implements Waits {
   headers(offset: number): readonly RecordHeader[] | Promise<readonly RecordHeader[] | null> | null {
     const { reports } = this.#host.stored;
     return this.#guard(() => {
-      if (!reports.hasWaitsOrClaims) return NO_HEADERS;
       const own = reports.claimOf(offset) === null ? NO_HEADERS : OF_CHILD;
       const stored = reports.find(reportKey(offset, WAIT_SLOT));
       return stored === null ? own : this.#readWait(stored).then((wait) => wait && [...own, stageHeader(wait)]);

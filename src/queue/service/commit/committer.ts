@@ -24,6 +24,8 @@ import type { Committable, PlannedPart } from './commit-plan.ts';
 import { GroupCommit } from './group-commit.ts';
 import { defineCommitCalls } from './leader-commit.ts';
 import type { CommitCalls, TransactionRef } from './leader-commit.ts';
+import { defineWaitCalls } from './leader-waits.ts';
+import type { WaitCalls } from './leader-waits.ts';
 import { bindWaits } from './planned-wait.ts';
 import { placeOf } from './shared-plan.ts';
 import type { SharedPlan } from './shared-plan.ts';
@@ -86,6 +88,7 @@ function firstError(steps: readonly Promise<QueueError | null>[]): Promise<Queue
 export class Committer {
   readonly #options: CommitterOptions;
   readonly #calls: CommitCalls;
+  readonly #waitCalls: WaitCalls;
   readonly #groups: GroupCommit;
   /** Unused idempotent producers. Each commit of one batch takes the next epoch of one. */
   readonly #producers: CommitProducer[] = [];
@@ -97,6 +100,7 @@ export class Committer {
   constructor(options: CommitterOptions) {
     this.#options = options;
     this.#calls = defineCommitCalls(options.router, options.engine, options.transactions);
+    this.#waitCalls = defineWaitCalls(options.router, options.engine);
     const { clock, image } = options.router.context;
     this.#groups = new GroupCommit({ clock, image, commit: (shared) => this.#commitShared(shared) });
   }
@@ -111,7 +115,7 @@ export class Committer {
 
   /** How many parents a job has above it. */
   depthOf(target: PartitionRef, offset: number): Promise<Result<number>> {
-    return this.#calls.depth(target, offset);
+    return this.#waitCalls.depth(target, offset);
   }
 
   /** @param mayOverfill see {@link PlannedPart} */
@@ -359,7 +363,7 @@ export class Committer {
     if (error !== null) return error;
     plan.onAppended?.();
     const claiming = bindWaits(plan.waits).map(async ({ target, claims }) => {
-      const result = await this.#calls.claim(target, { producerId: producer.id, claims }, attempt.timeoutMs);
+      const result = await this.#waitCalls.claim(target, { producerId: producer.id, claims }, attempt.timeoutMs);
       if (result.kind === 'error') return result;
       return result.value ? null : INTERRUPTED;
     });

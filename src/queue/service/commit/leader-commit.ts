@@ -4,8 +4,7 @@ import { readBatchHeader } from '../../../../storage/batch/index.ts';
 import type { Partition, ProduceOutcome } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
-import { QUEUE_GROUP } from '../../engine/index.ts';
-import type { CommitProducer, FoundClaim, GroupSettlements, Outcome, QueueEngine } from '../../engine/index.ts';
+import type { CommitProducer, GroupSettlements, Outcome, QueueEngine } from '../../engine/index.ts';
 import { defineOnLeader, LEADERSHIP_LOST } from '../leader-calls.ts';
 import { errorOfRefusal, PRODUCE_VERSION } from '../leader-publish.ts';
 import type { LeaderCall } from '../queue-service.ts';
@@ -44,9 +43,6 @@ export interface CommitCalls {
   readonly fence: LeaderCall<CommitProducer, number | null>;
   /** Waits for the verdicts on the ids below this offset, or with null below the log end. */
   readonly verdicts: LeaderCall<number | null, null>;
-  /** False: the transaction of these children has ended. */
-  readonly claim: LeaderCall<{ readonly producerId: number; readonly claims: readonly FoundClaim[] }, boolean>;
-  readonly depth: LeaderCall<number, number>;
 }
 
 const ORIGIN = { internal: false, version: PRODUCE_VERSION, isVerified: true, isQueueCommit: true } as const;
@@ -118,19 +114,6 @@ function fence(partition: Partition, { id, epoch }: CommitProducer): Promise<Res
       });
     }),
   );
-}
-
-function defineChildCalls(leaders: Router, queues: () => QueueEngine): Pick<CommitCalls, 'claim' | 'depth'> {
-  return {
-    claim: defineOnLeader(leaders, queues, 'children-claim', async (leader, { producerId, claims }) => {
-      const isClaimed = (await leader.subscription(QUEUE_GROUP)?.waits.claim(producerId, claims)) ?? null;
-      return isClaimed === null ? LEADERSHIP_LOST : ok(isClaimed);
-    }),
-    depth: defineOnLeader(leaders, queues, 'children-depth', async (leader, offset) => {
-      const claim = (await leader.subscription(QUEUE_GROUP)?.waits.claimOf(offset)) ?? null;
-      return claim === null ? LEADERSHIP_LOST : ok(claim === 'none' ? 0 : claim.depth);
-    }),
-  };
 }
 
 export function defineCommitCalls(
@@ -208,11 +191,5 @@ export function defineCommitCalls(
       return isDecided ? ok(null) : LEADERSHIP_LOST;
     },
   );
-  return {
-    append,
-    settle,
-    verdicts,
-    fence: leaders.define('commit-fence', fence),
-    ...defineChildCalls(leaders, queues),
-  };
+  return { append, settle, verdicts, fence: leaders.define('commit-fence', fence) };
 }

@@ -3,11 +3,20 @@ import { encodeWait } from '../../engine/index.ts';
 import type { FoundClaim, NamedPartition, SettleRun } from '../../engine/index.ts';
 import type { Receipt } from '../messages.ts';
 import type { PartitionRef } from '../queue-service.ts';
-import type { PlannedBatch, PlannedPart } from './commit-plan.ts';
-import type { WaitRequest } from './types.ts';
+import type { Participant, WaitRequest } from './types.ts';
 
 /** An estimate of what a batch adds to a wait, and of its claim. */
 const BATCH_BYTES = 512;
+
+interface PlannedBatch {
+  readonly base: number;
+  readonly records: readonly unknown[];
+}
+
+interface PlannedPart {
+  readonly participant: Participant;
+  readonly batches: readonly PlannedBatch[];
+}
 
 interface Definition extends WaitRequest {
   readonly parent: NamedPartition;
@@ -27,7 +36,7 @@ export class PlannedWait {
   readonly run: SettleRun;
   readonly bytes: number;
   readonly #definition: Definition;
-  readonly #batches: readonly (readonly [PlannedPart['participant'], PlannedBatch])[];
+  readonly #batches: readonly (readonly [Participant, PlannedBatch])[];
   readonly #order: readonly number[];
   /** A shared transaction has this same object. */
   readonly #receipt: { readonly offset: number; readonly token: number; report?: Uint8Array };

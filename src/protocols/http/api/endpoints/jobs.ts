@@ -1,8 +1,8 @@
 /** Endpoints for jobs: one job by its id, its changes, a list, and the failed ones grouped by error. */
 import { Type } from '@sinclair/typebox';
 import { decodeReport, LISTED_STATES } from '../../../../message/index.ts';
-import { FAILURE_SAMPLE, FAILURE_STATES, groupFailures, reportJson } from '../../../../operations/index.ts';
-import type { SampledMessage } from '../../../../operations/index.ts';
+import { FAILURE_SAMPLE, FAILURE_STATES, groupFailures, reportJson, walkTree } from '../../../../operations/index.ts';
+import type { SampledMessage, TreeReader } from '../../../../operations/index.ts';
 import { deadLetterQueuesOf } from '../../../../operations/queue-state/index.ts';
 import type { Operations } from '../../../../queue/operations/index.ts';
 import { ok, payloadBytes } from '../../../../queue/service/index.ts';
@@ -18,6 +18,7 @@ import {
   Job,
   JOB_REF,
   JobList,
+  JobTree,
   Page,
   PEEK_STATES,
   SubscriptionGroup,
@@ -50,6 +51,7 @@ function jobJson(call: ApiCall, partition: number, found: FoundJob, keeper?: str
   const [progress, result] = [decodeReport(found.progress), decodeReport(found.result)];
   return {
     ...{ partition, offset, state, cause: cause ?? '', attempts, dueAt, finishedAt, errors: [...errors] },
+    inTree: found.isInTree === true,
     progress: reportJson('value' in progress ? progress.value : undefined),
     result: reportJson('value' in result ? result.value : undefined),
     resultDropped: result.kind === 'dropped' ? result.reason : null,
@@ -84,6 +86,28 @@ const job = endpoint({
     if (found === undefined || found.cause === null)
       throw new ApiError(404, `no such message: a finished one is kept only for queue.results.ms`);
     return jobJson(call, partition, found);
+  },
+});
+
+const tree = endpoint({
+  method: 'GET',
+  path: '/queues/:topic/tree',
+  summary: "A job's parent, and its children level by level",
+  requires: forOperation('tree'),
+  needs: 'read on the topic, and on the queues of the children to include those',
+  query: input(JOB_REF),
+  returns: JobTree,
+  async handle(call) {
+    const [operations, source] = [await operationsOf(call), { topic: call.param('topic') }];
+    const position = await positionOf(operations, source, call.query);
+    const orNull = <Value>(result: Result<Value>): Value | null => (result.kind === 'ok' ? result.value : null);
+    const reader: TreeReader = {
+      node: ({ topic, ...place }) => operations.run('tree', { topic }, place).then(orNull),
+      children: ({ topic, ...place }, from) =>
+        operations.run('children', { topic }, { ...place, from, withResults: false }).then(orNull),
+    };
+    const root = valueOf(await operations.run('tree', source, position));
+    return walkTree(reader, `${source.topic}:${position.partition}:${position.offset}`, root);
   },
 });
 
@@ -221,4 +245,4 @@ const failures = endpoint({
   },
 });
 
-export const JOB_ENDPOINTS = [job, list, cancel, promote, retry, failures];
+export const JOB_ENDPOINTS = [job, tree, list, cancel, promote, retry, failures];

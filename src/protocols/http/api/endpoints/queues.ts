@@ -75,13 +75,13 @@ async function subscriptionJson(
   countIn: DeadLetterCounter,
 ): Promise<Static<typeof Subscription>> {
   const { group, bytes, consumers, oldestTime, events, finished, deadLetterQueues } = state;
-  const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = state.states;
+  const { ready = 0, delayed = 0, acquired = 0, buried = 0, waiting = 0, forwarding = 0 } = state.states;
   const accounting = queueAccounting(state);
   const deadLettersHidden = state.hasHiddenTarget && accounting.deadLettered > 0;
   const counts = {
     group: group === '' ? null : group,
     instance: subscriptionInstance(topic, group),
-    ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, events, finished },
+    ...{ ready, delayed, acquired, buried, waiting, forwarding, bytes, consumers, oldestTime, events, finished },
     ...finishedCounts(state),
     accounting,
     ...flowJson(image, topic, group),
@@ -325,7 +325,7 @@ const purge = endpoint({
   needs: 'delete on the topic of a queue; for a subscription, read on the topic and delete on the group',
   query: input({
     group: SubscriptionGroup,
-    state: Type.Optional(oneOf(PURGED_STATES, { description: 'Default: ready, delayed and buried.' })),
+    state: Type.Optional(oneOf(PURGED_STATES, { description: 'Default: ready, delayed, buried and waiting.' })),
     olderThan: Type.Optional({
       ...Duration,
       description: 'Only jobs that were sent, or else finished, longer ago than this.',

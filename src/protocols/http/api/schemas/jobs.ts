@@ -19,12 +19,37 @@ export const JobStatus = Type.Object({
   state: Type.String({ description: 'That of an unfinished message, or completed, failed or removed.' }),
   cause: Type.String(),
   attempts: Count,
-  dueAt: nullable(Time),
+  dueAt: nullable(Time, 'Its due time while it is delayed, and its deadline while it is waiting.'),
+  inTree: Type.Boolean({ description: 'It has a parent or has waited for children, which `tree` shows.' }),
   finishedAt: nullable(Time),
   errors: AttemptErrors,
   progress: Type.Unknown({ description: 'Any JSON value. Bytes are {"base64": ...}. Null if there is none.' }),
   result: Type.Unknown({ description: 'As `progress`.' }),
   resultDropped: nullable(Type.String(), 'Why the result was not stored.'),
+});
+
+export const JobTree = Type.Object({
+  parent: nullable(Type.String(), 'The id of its parent.'),
+  waits: Type.Array(
+    Type.Object({
+      id: Type.String(),
+      depth: Count,
+      stage: Type.String(),
+      onFailure: Type.String(),
+      deadline: nullable(Time, 'Null once the wait is over.'),
+      queues: Type.Array(Type.String()),
+      children: nullable(
+        Type.Object({ total: Count, unfinished: Count, completed: Count, failed: Count }),
+        'Null if a leader of the children does not respond.',
+      ),
+      problems: Type.Array(
+        Type.Object({ id: Type.String(), state: Type.String(), cause: Type.String(), error: nullable(Type.String()) }),
+        { description: 'The first ten children that have failed, or are buried or being dead-lettered.' },
+      ),
+    }),
+    { description: 'That of the job, followed by those of its waiting children.' },
+  ),
+  complete: Type.Boolean({ description: 'False: the tree is larger than what was read, or a part could not be read.' }),
 });
 
 export const Failures = Type.Object({

@@ -4,7 +4,7 @@ import { AttemptError, AttemptErrors, JobStatus } from './jobs.ts';
 import { Caveat, caveatsOf, ConfigChanges, Count, input, Instance, Name, nullable, oneOf, Time } from './parts.ts';
 import { QueueName, StoredRecord } from './topics.ts';
 
-export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried'] as const;
+export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried', 'waiting'] as const;
 
 export const Duration = Type.String({ description: 'Milliseconds, or with units, such as 1.5s or 1h30m.' });
 export const SubscriptionGroup = Type.Optional(
@@ -32,6 +32,7 @@ export const Subscription = Type.Object({
   delayed: Count,
   acquired: Count,
   buried: Count,
+  waiting: Type.Integer({ description: 'For their children.' }),
   forwarding: Count,
   completed: Type.Integer({ description: 'Acknowledged since it was created.' }),
   failed: Type.Integer({ description: 'Dead-lettered or dropped after a failure since it was created.' }),

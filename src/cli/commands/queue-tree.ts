@@ -1,0 +1,51 @@
+/** `flotilla queue tree`, and the part of `explain queue` about child jobs. */
+import { messageId, QueueAdmin, readTreeNode } from '../../client/index.ts';
+import { clientTreeReader, walkTree } from '../../operations/index.ts';
+import type { JobTree, TreeWait } from '../../operations/index.ts';
+import { show } from '../context.ts';
+import type { CliContext } from '../context.ts';
+import { printable, table } from '../output.ts';
+import type { Cell } from '../output.ts';
+import { messageIdOption } from './queue-output.ts';
+import { requireSource } from './queue.ts';
+
+/** Among so many parents with the nearest deadlines, the oldest is chosen. */
+const PARENTS_EXAMINED = 100;
+
+function rowOf({ id, depth, stage, queues, children, deadline }: TreeWait): readonly Cell[] {
+  const { unfinished = null, completed = null, failed = null } = children ?? {};
+  const until = deadline === null ? null : new Date(deadline).toISOString();
+  return ['  '.repeat(depth) + id, stage, queues.join(', '), unfinished, completed, failed, until];
+}
+
+export function treeText({ parent, waits, complete }: JobTree): string {
+  const headers = ['job', 'next stage', 'children in', 'unfinished', 'completed', 'failed', 'deadline'];
+  const problems = waits.flatMap((wait) =>
+    wait.problems.map(({ id, state, cause, error }) => [id, wait.id, state, cause, error]),
+  );
+  return [
+    ...(parent === null ? [] : [printable(`parent: ${parent}`)]),
+    waits.length === 0 ? 'it has no children, or is finished' : table(headers, waits.map(rowOf)),
+    ...(problems.length === 0 ? [] : [table(['child', 'parent', 'state', 'cause', 'last error'], problems)]),
+    ...(complete ? [] : ['parts of the tree are not shown: name one of the jobs further down']),
+  ].join('\n\n');
+}
+
+async function treeOf({ access: { kafka } }: CliContext, id: string): Promise<JobTree> {
+  return walkTree(clientTreeReader(kafka), id, await readTreeNode(kafka, messageIdOption(id)));
+}
+
+export async function showTree(context: CliContext, id: string): Promise<void> {
+  await requireSource(context, messageIdOption(id).topic, {});
+  const tree = await treeOf(context, id);
+  await show(context, { value: tree, items: tree.waits, table: () => treeText(tree) });
+}
+
+/** Null if no job of the queue is waiting. */
+export async function oldestTree(context: CliContext, topic: string): Promise<JobTree | null> {
+  const admin = new QueueAdmin(context.access.kafka);
+  if (((await admin.describe(topic)).subscriptions[0]?.waiting ?? 0) === 0) return null;
+  const parents = await admin.peek({ topic }, { state: 'waiting', max: PARENTS_EXAMINED });
+  const [oldest] = parents.toSorted((left, right) => left.timestamp - right.timestamp);
+  return oldest === undefined ? null : treeOf(context, messageId({ ...oldest, topic }));
+}
