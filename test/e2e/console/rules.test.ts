@@ -234,12 +234,8 @@ describe('a figure', () => {
     await visit('doctor');
     await see(/^Ran at \d/);
     await see('0 errors');
-    const seen = [];
-    page.on(
-      'response',
-      (response) => void (response.url().endsWith('/cluster') && seen.push(response.json().catch(() => null))),
-    );
     await cluster.kill(3);
+    expect(await api('GET', 'cluster')).toMatchObject({ health: { state: expect.not.stringMatching('healthy') }, toleratedFailures: 0 });
     await see('outdated', page.locator('.heading'));
     await screenshot('doctor');
     await visit('groups/..');
@@ -252,11 +248,6 @@ describe('a figure', () => {
     await see('down', row(cluster.nodes[2].kafka));
     await shows('Stored', 'no response from node 3');
     await screenshot('cluster');
-    const withoutNode = (await Promise.all(seen)).filter((each) => each?.nodes[2].live === null);
-    expect(withoutNode.length).toBeGreaterThan(0);
-    expect(
-      withoutNode.filter(({ health, toleratedFailures }) => health.state === 'healthy' || toleratedFailures > 0),
-    ).toEqual([]);
     await cluster.start(3);
   });
 });

@@ -50,7 +50,8 @@ it('accounts for the messages that a queue has lost', () =>
     await spoil(stage, 'q', [offsets[1]]);
     await accept(stage, 'q');
     await cluster.run(5000);
-    const { subscriptions } = await serveApi(cluster).ok('GET /queues/q');
+    const { subscriptions, notes } = await serveApi(cluster).ok('GET /queues/q');
+    expect(notes).toEqual([expect.stringContaining('accepted loss')]);
     expect(subscriptions[0].accounting).toMatchObject({
       confirmed: 3,
       acknowledged: 1,
@@ -77,6 +78,8 @@ it('counts no lag for a gap at the end of a topic', () =>
     await spoil(stage, 't', [1, 2]);
     await accept(stage, 't');
     expect(await lags()).toEqual([0, 0, 0]);
+    expect((await serveApi(cluster).ok('GET /groups/g')).caveats.lag.kind).toBe('loss');
+    expect((await serveApi(cluster).ok('GET /topics/t')).caveats.records.kind).toBe('loss');
   }));
 
 it.each(['__transaction_state', 't'])(

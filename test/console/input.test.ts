@@ -1,0 +1,35 @@
+/** The console reads back the times and durations that it shows, in whatever zone it runs. */
+import { expect, it } from 'vitest';
+import { exactDuration, time } from '../../src/console/state/format.ts';
+import { timeOf } from '../../src/console/state/input.ts';
+import { isoTime } from '../../src/message/iso-time.ts';
+import { durationOrNull } from '../../src/platform/units/index.ts';
+
+const SHOWN = 1_592_205_452_123;
+
+it('reads a time as it is shown, and an inclusive end as all of its last unit', () => {
+  expect(isoTime(timeOf(` ${time(SHOWN, true)} `))).toBe(SHOWN);
+  expect([timeOf(time(SHOWN)), timeOf(time(SHOWN), 'end')].map(isoTime)).toEqual([SHOWN - 123, SHOWN + 876]);
+  const read = [timeOf('2020-06-15'), timeOf('2020-06-15', 'end'), timeOf('2020-06-15T7:05')];
+  expect(read.map((text) => time(isoTime(text), true))).toEqual(['2020-06-15 00:00:00.000', '2020-06-15 23:59:59.999', '2020-06-15 07:05:00.000']);
+  expect(timeOf('7:17:32')).toMatch(/^\d{4}-\d\d-\d\dT07:17:32[+-]\d\d:\d\d$/);
+});
+
+it('leaves to the node what has a zone, is relative or is invalid', () => {
+  for (const text of [
+    '2020-06-15T07:17:32Z',
+    '2020-06-15T07:17:32.5-04:00',
+    '-2h',
+    'end',
+    '2020',
+    '2021-02-30 10:00',
+    '25:00',
+  ])
+    expect(timeOf(text, 'end')).toBe(text);
+});
+
+it('writes a duration exactly', () => {
+  const durations = [0, 1, 630_000, 90_000_000, 90_061_001];
+  expect(durations.map(exactDuration)).toEqual(['0s', '1ms', '10m30s', '1d1h', '1d1h1m1s1ms']);
+  expect(durations.map((ms) => durationOrNull(exactDuration(ms)))).toEqual(durations);
+});
