@@ -11,7 +11,11 @@ it('reads a time as it is shown, and an inclusive end as all of its last unit', 
   expect(isoTime(timeOf(` ${time(SHOWN, true)} `))).toBe(SHOWN);
   expect([timeOf(time(SHOWN)), timeOf(time(SHOWN), 'end')].map(isoTime)).toEqual([SHOWN - 123, SHOWN + 876]);
   const read = [timeOf('2020-06-15'), timeOf('2020-06-15', 'end'), timeOf('2020-06-15T7:05')];
-  expect(read.map((text) => time(isoTime(text), true))).toEqual(['2020-06-15 00:00:00.000', '2020-06-15 23:59:59.999', '2020-06-15 07:05:00.000']);
+  expect(read.map((text) => time(isoTime(text), true))).toEqual([
+    '2020-06-15 00:00:00.000',
+    '2020-06-15 23:59:59.999',
+    '2020-06-15 07:05:00.000',
+  ]);
   expect(timeOf('7:17:32')).toMatch(/^\d{4}-\d\d-\d\dT07:17:32[+-]\d\d:\d\d$/);
 });
 

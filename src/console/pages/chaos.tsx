@@ -149,6 +149,32 @@ function NodeFaults({
   );
 }
 
+function Faults({ state, send }: { state: FaultState; send: Send }): VNode {
+  return (
+    <Card title="Faults">
+      <Table
+        rows={state.nodes}
+        keyOf={({ id }) => id}
+        columns={[
+          {
+            title: 'Node',
+            kind: 'wide',
+            cell: (node) => (
+              <div>
+                <NodeLink node={node.id} />
+                <small>
+                  <Badge tone={STATE_TONES[node.state]}>{node.state}</Badge>
+                </small>
+              </div>
+            ),
+          },
+          { title: '', cell: (node) => <NodeFaults state={state} node={node} send={send} /> },
+        ]}
+      />
+    </Card>
+  );
+}
+
 function Verification({ load }: { load: Load | null }): VNode | null {
   if (load === null) return null;
   const state = load.verification;
@@ -281,27 +307,7 @@ export function ChaosPage({
               <Card title="Map">
                 <FaultMap state={state} />
               </Card>
-              <Card title="Faults">
-                <Table
-                  rows={state.nodes}
-                  keyOf={({ id }) => id}
-                  columns={[
-                    {
-                      title: 'Node',
-                      kind: 'wide',
-                      cell: (node) => (
-                        <div>
-                          <NodeLink node={node.id} />
-                          <small>
-                            <Badge tone={STATE_TONES[node.state]}>{node.state}</Badge>
-                          </small>
-                        </div>
-                      ),
-                    },
-                    { title: '', cell: (node) => <NodeFaults state={state} node={node} send={send} /> },
-                  ]}
-                />
-              </Card>
+              <Faults state={state} send={send} />
             </div>
             <Counter load={state.load} />
             <Verification load={state.load} />

@@ -113,6 +113,25 @@ function ageOf({ partitions }: Group): Figure {
   return figureOf(1000 * seconds, 'incomplete', unknown > 0 && `not measured for ${counted(unknown, 'partition')}`);
 }
 
+function LagCharts({ group }: { group: Group }): VNode {
+  const lag = whole(figure(group, 'lag'));
+  return (
+    <div class="columns">
+      <Card title="Lag in records">
+        <Chart id={`lag ${group.group}`} sample={group} format={short} values={{ lag }} />
+      </Card>
+      <Card title="Age of the oldest unread record">
+        <Chart
+          id={`age ${group.group}`}
+          sample={group}
+          format={duration}
+          values={{ age: lag === null ? null : ageOf(group).value }}
+        />
+      </Card>
+    </div>
+  );
+}
+
 function Lag({ group }: { group: Group }): VNode {
   const topics = [...new Set(group.partitions.map(({ topic }) => topic))].sort().slice(0, TOPICS_CHARTED);
   const largest = group.partitions.reduce((most, { lag }) => Math.max(most, lag ?? 0), 1);
@@ -120,24 +139,7 @@ function Lag({ group }: { group: Group }): VNode {
     link(['topics', topic, 'records'], { partition, from: offset, order: 'oldest' });
   return (
     <>
-      <div class="columns">
-        <Card title="Lag in records">
-          <Chart
-            id={`lag ${group.group}`}
-            sample={group}
-            format={short}
-            values={{ lag: whole(figure(group, 'lag')) }}
-          />
-        </Card>
-        <Card title="Age of the oldest unread record">
-          <Chart
-            id={`age ${group.group}`}
-            sample={group}
-            format={duration}
-            values={{ age: whole(figure(group, 'lag')) === null ? null : ageOf(group).value }}
-          />
-        </Card>
-      </div>
+      <LagCharts group={group} />
       {topics.map((topic) => (
         <PastWrites key={topic} topic={topic} title={`Recent writes to ${clipped(topic, 20)}`} />
       ))}

@@ -202,6 +202,15 @@ function Namesakes({ name }: { name: string }): VNode {
   );
 }
 
+function NoSubscriptions({ queue }: Pick<QueuePartProps, 'queue'>): VNode {
+  return (
+    <Empty>
+      {queue.unlisted === null ? 'No group has subscribed yet.' : 'You may see none of its subscriptions.'} What was
+      published is under <a href={link(['topics', queue.topic, 'records'])}>Records</a>.
+    </Empty>
+  );
+}
+
 export function QueuePage({ name, tab = 'messages' }: { name: string; tab: string | undefined }): VNode {
   const live = useLive<Api<'Queue'>>(apiUrl(['queues', name]));
   const queue = live.data;
@@ -259,10 +268,7 @@ export function QueuePage({ name, tab = 'messages' }: { name: string; tab: strin
               <a href={link(['queues', name])}>Open {visible(loaded.displayName)}</a>
             </Notice>
           ) : counts === undefined ? (
-            <Empty>
-              {loaded.unlisted === null ? 'No group has subscribed yet.' : 'You may see none of its subscriptions.'}{' '}
-              What was published is under <a href={link(['topics', name, 'records'])}>Records</a>.
-            </Empty>
+            <NoSubscriptions queue={loaded} />
           ) : (
             <Subject key={counts.group} of={counts}>
               <Subscription queue={loaded} counts={counts} tab={tab} />

@@ -61,6 +61,15 @@ function NoRecords({
   );
 }
 
+function Unread({ partitions }: { partitions: readonly number[] }): VNode {
+  return (
+    <Notice tone="warn">
+      Could not read {counted(partitions.length, 'partition')}: {partitions.slice(0, 20).join(', ')}. Search again, or
+      choose one partition.
+    </Notice>
+  );
+}
+
 function ValuePreview({ record }: { record: Api<'Records'>['records'][number] }): VNode {
   return (
     <>
@@ -149,12 +158,7 @@ export function TopicRecords({ topic: summary }: { topic: Api<'TopicSummary'> })
       <Loaded live={live}>
         {({ records, next, scanned, missingPartitions }) => (
           <>
-            {missingPartitions.length > 0 && (
-              <Notice tone="warn">
-                Could not read {counted(missingPartitions.length, 'partition')}:{' '}
-                {missingPartitions.slice(0, 20).join(', ')}. Search again, or choose one partition.
-              </Notice>
-            )}
+            {missingPartitions.length > 0 && <Unread partitions={missingPartitions} />}
             {linked !== null &&
               missingPartitions.length === 0 &&
               !records.some((record) => recordKey(record) === linked) && (

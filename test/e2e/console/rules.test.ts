@@ -235,7 +235,10 @@ describe('a figure', () => {
     await see(/^Ran at \d/);
     await see('0 errors');
     await cluster.kill(3);
-    expect(await api('GET', 'cluster')).toMatchObject({ health: { state: expect.not.stringMatching('healthy') }, toleratedFailures: 0 });
+    expect(await api('GET', 'cluster')).toMatchObject({
+      health: { state: expect.not.stringMatching('healthy') },
+      toleratedFailures: 0,
+    });
     await see('outdated', page.locator('.heading'));
     await screenshot('doctor');
     await visit('groups/..');

@@ -20,7 +20,7 @@ import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { subscriptionInstance, topicInstance } from '../instances.ts';
-import { caveats, changeResult, lossCaveat } from '../outcomes.ts';
+import { caveats, changeResult } from '../outcomes.ts';
 import {
   forOperation,
   namesOf,
@@ -102,10 +102,10 @@ async function describeQueue(
   countIn: DeadLetterCounter = deadLetterCounter(view),
 ): Promise<Static<typeof Queue>> {
   const { name, partitions, configs } = topic;
-  const [unlisted, loss] = [unlistedSubscriptions(call, topic), lossCaveat(topic)];
+  const unlisted = unlistedSubscriptions(call, topic);
   const facts = {
     unlisted,
-    notes: [unlisted?.reason ?? [], loss === undefined ? [] : `${loss.reason}, so its totals may be too low`].flat(),
+    notes: unlisted === null ? [] : [unlisted.reason],
     ...namesOf(call, name),
     instance: topicInstance(topic),
     mode: queueMode(topic) ?? 'queue',
@@ -259,6 +259,9 @@ const describe = endpoint({
       : null;
     if (policy !== null)
       queue.notes.push(`policy ${policy} does not apply: ${POLICY_SCOPE}; set this queue's configs instead`);
+    // The metadata forgets a gap once the log starts after it.
+    if (topic.gaps !== undefined || queue.subscriptions.some(({ accounting }) => 'lost' in accounting.droppedByCause))
+      queue.notes.push('an accepted loss removed messages of this queue, so its totals may be too low');
     return queue;
   },
 });
