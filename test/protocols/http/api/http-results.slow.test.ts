@@ -105,6 +105,12 @@ describe('a result', () => {
     });
   });
 
+  it('does not take a new subscription with configs for an existing one', async () => {
+    await ok('POST /queues', { name: 'fresh', configs: { 'queue.mode': 'subscriptions' } });
+    const body = { group: 'new', from: 'earliest', configs: { 'queue.delivery.limit': '3' } };
+    expect(await ok('POST /queues/fresh/subscriptions', body)).toEqual({ ok: true, changed: true });
+  });
+
   it('counts the redriven messages that wait for room', async () => {
     await ok('POST /queues', { name: 'full', configs: { 'queue.max.length': '2' } });
     await ok('POST /queues/full/messages', values(2));

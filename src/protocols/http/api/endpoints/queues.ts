@@ -2,7 +2,7 @@
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
-import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
+import { QUEUE_MODE, queueMode, subscriptionsOf } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { finishedCounts, PURGED_STATES } from '../../../../message/index.ts';
 import { byQueueName, configValue, matchesQueue, queueAccounting, queueNames } from '../../../../operations/index.ts';
@@ -291,18 +291,22 @@ const subscribe = endpoint({
     const changes = Object.fromEntries(
       Object.entries(configs).map(([key, text]) => [key, text === null ? null : configValue(key, text)]),
     );
+    const topic = call.node.image().topicsByName.get(call.param('topic'));
+    const existed = topic !== undefined && subscriptionsOf(topic).byGroup.has(group);
     const outcome = valueOf(
       await (
         await operationsOf(call)
       ).run('subscribe', { topic: call.param('topic'), group }, { start: from, configs: changes }),
     );
-    const isLate = outcome !== 'created' && from === 'earliest';
+    const isLate = existed && from === 'earliest';
     const result = changeResult(
       outcome !== 'unchanged',
       `group ${group} is already subscribed${Object.keys(changes).length === 0 ? '' : ' with these configs'}`,
       isLate ? 'an existing subscription keeps its position; unsubscribe first to get the stored messages again' : null,
     );
-    return outcome === 'configured' ? { ...result, note: `changed the existing subscription of ${group}` } : result;
+    return existed && outcome === 'configured'
+      ? { ...result, note: `changed the existing subscription of ${group}` }
+      : result;
   },
 });
 
