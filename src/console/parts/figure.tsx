@@ -16,7 +16,6 @@ const LABELS: Readonly<Record<Caveat['kind'], string>> = {
   hidden: 'hidden by ACLs',
   'upper-bound': 'at most',
   loss: 'after a loss',
-  outdated: 'outdated',
 };
 
 /** What is known of a figure that lacks a part is a lower bound, and 0 says nothing. */
@@ -31,7 +30,7 @@ export function Amount(props: AmountProps): VNode {
   return (
     <span class="caveat" title={`${LABELS[caveat.kind]}: ${visible(caveat.reason)}`}>
       {amountText(props)}
-      {(caveat.kind === 'loss' || caveat.kind === 'outdated') && <small>{LABELS[caveat.kind]}</small>}
+      {caveat.kind === 'loss' && <small>{LABELS.loss}</small>}
     </span>
   );
 }

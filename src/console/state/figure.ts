@@ -2,10 +2,7 @@
 import type { Static } from '@sinclair/typebox';
 import type * as Schemas from '../../protocols/http/api/schemas/index.ts';
 
-export interface Caveat {
-  readonly kind: Static<typeof Schemas.Caveat>['kind'] | 'outdated';
-  readonly reason: string;
-}
+export type Caveat = Static<typeof Schemas.Caveat>;
 
 export interface Figure<Value = number> {
   /** Null if it is unknown, or does not apply. */
