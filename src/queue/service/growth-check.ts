@@ -37,8 +37,9 @@ interface GrowthCheckOptions extends Pick<AdminContext, 'untilApplied'> {
 
 function describeRefusal({ name }: Topic, { code, message }: QueueError): string {
   const allow = `set ${ALLOW_REORDER}=true on the topic to accept reordering`;
+  const risk = 'which new messages in other partitions could overtake';
   if (code === 'conflict')
-    return `${name} is ordered and ${message}, which new messages in other partitions could overtake: pause its senders until it has drained, or ${allow}`;
+    return `${name} is ordered and ${message}, ${risk}: pause its senders until it has drained, or ${allow}`;
   if (code === 'unsupported')
     return `${name} is ordered, and a leader cannot check its messages: upgrade every node first`;
   return `${name} is ordered, and its unfinished messages could not be checked (${message}): try again, or ${allow}`;
@@ -74,7 +75,8 @@ export class GrowthCheck {
     const attempt = `${this.#options.incarnation}.${(this.#attempts += 1)}`;
     const refusals = await Promise.all(
       checked.map(
-        ({ item, topic }) => topic && this.#refuse(topic, { attempt, count: command.validateOnly ? 0 : item.count }),
+        async ({ item, topic }) =>
+          topic && this.#refuse(topic, { attempt, count: command.validateOnly ? 0 : item.count }),
       ),
     );
     const topics = command.topics.filter((_item, at) => refusals[at] === null);

@@ -92,7 +92,8 @@ export function servePublish(queues: () => QueueEngine): StreamHandler<null, Pub
         waiting.push(slot);
         partition.produce(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 'all', from, (outcome) => {
           hasFailed ||= outcome.kind !== 'acknowledged';
-          // Only the length and the partition count are checked after the duplicate check. A batch that is too large now may be in the log already.
+          // Only the length and the partition count are checked after the duplicate check. A batch that is too large now
+          // may be in the log already.
           if (outcome.kind !== 'queue-full' && outcome.kind !== 'stale-partition-count') return finish(slot, outcome);
           void isLogFinal(partition, queues()).then((isFinal) => finish(slot, { ...outcome, isFinal }));
         });

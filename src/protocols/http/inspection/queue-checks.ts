@@ -47,8 +47,8 @@ function retentionFindings({ retention }: QueueEngine): readonly Result[] {
     fix: 'start the workers, or delete the subscription; to keep messages longer, raise retention.ms on the topic',
   }));
   const held = retention.holds().map(({ partition: { id }, groups, bytes }) => ({
-    message: `${id.topic}-${id.index}: ${bytes} bytes are kept beyond the default retention for unfinished messages of ${groups.join(', ')}`,
-    fix: 'start the workers, delete the subscription, or set retention.ms on the topic; at a tenth of the free disk space they are discarded',
+    message: `${id.topic}-${id.index}: ${bytes} bytes are kept beyond the retention for unfinished messages of ${groups.join(', ')}`,
+    fix: 'start the workers, delete the subscription, or set retention.ms on the topic; they go at a tenth of the free disk space',
   }));
   return [discarded, held].flatMap((list) =>
     list.slice(0, FINDINGS_MAX / 4).map((finding) => ({ severity: 'warning' as const, ...finding })),

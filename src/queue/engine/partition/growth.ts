@@ -2,7 +2,7 @@
 import { orderOf } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { PartitionRefusal } from '../../../partition/index.ts';
-import type { LedSubscription } from './led-subscription.ts';
+import type { SubscriptionPolicy, SubscriptionState } from '../machine/index.ts';
 
 export interface GrowableLeader {
   /** A group with an unfinished message that a later one must not overtake. Null if there is none. */
@@ -11,7 +11,12 @@ export interface GrowableLeader {
   pausePublishes(): () => void;
 }
 
-export function hasOrderedBacklog({ policy, stored: { state } }: LedSubscription): boolean {
+interface Served {
+  readonly policy: SubscriptionPolicy;
+  readonly stored: { readonly state: SubscriptionState };
+}
+
+export function hasOrderedBacklog({ policy, stored: { state } }: Served): boolean {
   if (policy.order === 'none') return false;
   // Messages from before the order was set may not have their keys in the index yet.
   if (policy.order === 'strict' || state.outdated?.lacksKeys === true) return state.from(0) !== null;

@@ -10,7 +10,7 @@ import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
-import type { PartitionState } from './partition-state.ts';
+import type { SubscriptionState } from '../machine/index.ts';
 
 const FREE_SPACE_SHARE = 0.1;
 /** A leader asks after every turn, and a survey reads all partitions. */
@@ -40,12 +40,16 @@ interface Overdue extends RetentionHold {
   readonly segments: readonly { readonly end: number; readonly bytes: number }[];
 }
 
+interface ReplicaState {
+  readonly subscriptions: ReadonlyMap<number, { readonly group: string; readonly state: SubscriptionState }>;
+}
+
 interface RetentionHoldsOptions {
   readonly clock: Clock;
   readonly sink: LogSink;
   readonly image: () => MetadataImage;
   readonly partitions: () => Iterable<Partition>;
-  readonly stateOf: (partition: Partition) => PartitionState | null;
+  readonly stateOf: (partition: Partition) => ReplicaState | null;
 }
 
 /** Whether the topic, the cluster or any node sets `retention.ms`, or a limit in `retention.bytes`. */
