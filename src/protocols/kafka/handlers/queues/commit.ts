@@ -21,6 +21,8 @@ type Request = Decoded<typeof API_TABLE.queueCommit.schema.request>;
 type Ack = Request['acks'][number];
 
 const ACK: Settlement = { kind: 'ack' };
+/** The client refreshes its metadata and places the sends again. */
+const MISPLACED = { errorCode: errorCode('UNKNOWN_TOPIC_OR_PARTITION'), messages: [] };
 const SESSION_LENGTH_MAX = 64;
 const INT32_MAX = 2 ** 31 - 1;
 
@@ -76,11 +78,7 @@ export function commitHandler(
         broker.serving.queueRefusal;
       const misplaced = refusal === null && !request.isRepeat && sends.find((send) => isMisplaced(broker, send));
       if (misplaced)
-        return respond({
-          errorCode: errorCode('UNKNOWN_TOPIC_OR_PARTITION'),
-          errorMessage: `the partitions of topic ${misplaced.topic} have changed`,
-          messages: [],
-        });
+        return respond({ ...MISPLACED, errorMessage: `the partitions of topic ${misplaced.topic} have changed` });
       const result =
         (refusal && aborted(refusal)) ??
         (await broker.queues.as(context.caller, 'QueueCommit').commit({
@@ -107,13 +105,7 @@ export function commitHandler(
       const coordinator = broker.queues.committer.coordinator() ?? -1;
       if (result.kind === 'ok') return respond({ ...NO_ERROR, messages: result.value, coordinator });
       const isFinal = 'isFinal' in result;
-      if ('partitionCount' in result)
-        return respond({
-          errorCode: errorCode('UNKNOWN_TOPIC_OR_PARTITION'),
-          errorMessage: result.message,
-          messages: [],
-          isFinal,
-        });
+      if ('partitionCount' in result) return respond({ ...MISPLACED, errorMessage: result.message, isFinal });
       // REQUEST_TIMED_OUT is kept for an unknown outcome.
       if (result.code === 'unavailable' && result.outcome === 'aborted')
         return respond({
