@@ -73,7 +73,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   Q4: "nothing is delivered or forwarded before it is due on the leader's clock; a healthy cluster delivers all that is due",
   Q5: 'a forwarded message appears in its target exactly once',
   Q6: 'attempts are counted exactly, and a message that always fails is dead-lettered at the delivery limit',
-  Q7: 'with order by key, a message is not delivered while an earlier one with its key is unfinished',
+  Q7: 'with order by key, a message is not delivered while an earlier one with its key is unfinished; no key exceeds its concurrency limit',
   Q8: 'among the ready messages of a partition, the most urgent priority goes first, then the earliest place in line',
   Q9: 'a consumer never holds more than its prefetch',
   Q10: 'a half message is visible only after a commit, and never after a rollback',

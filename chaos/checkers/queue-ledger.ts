@@ -6,7 +6,7 @@
  * - Q3: a message has one holder only within a leader term.
  * - Q4: a kick, or an acquisition by offset, delivers a message before it is due.
  * - Q7: with the order `group`, one consumer may hold several messages of a key.
- * - Q8: a consumer may pass over suspects, other consumers' groups and messages in a hole.
+ * - Q8: a consumer may pass over suspects, other consumers' groups and messages in a hole, and with them over the rest of a limited key.
  */
 import { readOptions } from '../../src/message/index.ts';
 import type { Cause, Change, MessageState, Receipt, Run } from '../../src/queue/engine/machine/index.ts';
@@ -18,6 +18,8 @@ import { recordId } from '../workload/record-content.ts';
 
 export interface LedgerPolicy {
   readonly order: 'none' | 'key' | 'group' | 'strict';
+  /** The most acquired messages with one key. */
+  readonly concurrencyPerKey?: number | null;
   readonly deliveryLimit: number | null;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
   /** Above it, the next ready messages are dead-lettered. */
@@ -230,7 +232,9 @@ export class QueueLedger {
     if (last !== undefined && token <= last.token)
       violated('Q3', `${name} was acquired with token ${token} after token ${last.token}`);
     const blocker = this.blocker(message, holder);
-    if (this.#policy.order !== 'none') checked('Q7');
+    if (this.#policy.order !== 'none' || this.#policy.concurrencyPerKey != null) checked('Q7');
+    if (this.#isAtKeyLimit(message))
+      violated('Q7', `${name} was acquired while its key ${message.key} was at its limit`);
     if (blocker !== null) violated('Q7', `${name} was acquired while ${blocker.name} was ${blocker.state}`);
     checked('Q8');
     for (const other of this.unfinished) {
@@ -246,11 +250,22 @@ export class QueueLedger {
     acquisitions.push({ token, holder: holder ?? '', attempts, endedBy: null, received: false, requested: new Set() });
   }
 
+  #withKeyOf({ key }: LedgerMessage, state: MessageState): readonly LedgerMessage[] {
+    if (key === null || this.#policy.concurrencyPerKey == null) return [];
+    return [...this.unfinished].filter((each) => each.key === key && each.state === state);
+  }
+
+  #isAtKeyLimit(message: LedgerMessage): boolean {
+    return this.#withKeyOf(message, 'acquired').length >= (this.#policy.concurrencyPerKey ?? Infinity);
+  }
+
   /** A consumer may pass over a suspect, and over a message group that is pinned to another one. */
   #isForAnyone(message: LedgerMessage): boolean {
     const { order } = this.#policy;
     const isSuspect = this.#isSuspect(message, message.attempts + 1);
     if (this.holes.some(({ base, end }) => base <= message.location && message.location < end)) return false;
+    if (this.#isAtKeyLimit(message)) return false;
+    if (order === 'none' && this.#withKeyOf(message, 'ready').some((each) => isFirst(each, message))) return false;
     return !isSuspect && (order !== 'group' || message.key === null) && this.blocker(message) === null;
   }
 

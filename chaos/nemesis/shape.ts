@@ -247,7 +247,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   });
   const faultProfile = hasAdapters && profile === 'default' ? 'adapters' : profile;
   const usesEngine = hasQueues || hasAdapters;
-  const workload = hasQueues ? withQueues(random.fork('queues'), plain, shape) : plain;
+  const workload = hasQueues ? withQueues(random.fork('queues'), plain, shape, profile) : plain;
   const isCalm = workload.phases.kind === 'with-storms';
   const timeouts = shape.timeouts ?? (isCalm && (nodes > 3 || random.fork('timeouts').below(4) > 0) ? SLOW : 1);
   const stormMs = milliseconds ?? (hasAdapters ? 1200 + random.fork('storms').below(1800) : null);
@@ -362,12 +362,17 @@ function runsQueues(random: Random, { profile = 'default', shape }: ShapeOptions
 }
 
 /** A queue reclaims only closed segments, so most seeds make them small. */
-function withQueues(random: Random, workload: WorkloadShape, { workload: fixed, storms }: FixedShape): WorkloadShape {
+function withQueues(random: Random, workload: WorkloadShape, shape: FixedShape, profile: ProfileName): WorkloadShape {
+  const { workload: fixed, storms, upgradeAt } = shape;
   const isSmall = fixed?.segmentBytes === undefined && random.fork('segments').below(4) > 0;
   const segmentBytes = isSmall ? segmentFor(workload.padding) : workload.segmentBytes;
   // A replay that names no share group members or fan-out had none.
   const replayed = storms === undefined ? {} : { sharers: 0, plainSharers: 0, fanOut: false };
-  return { ...workload, segmentBytes, queues: { ...drawQueues(random), ...replayed, ...fixed?.queues } };
+  const queues = { ...drawQueues(random), ...replayed, ...fixed?.queues };
+  // The limit for each key needs one partition and the newest feature level.
+  const mayLimit = storms === undefined && profile !== 'upgrade' && upgradeAt == null && queues.partitions === 1;
+  const concurrencyPerKey = (mayLimit && random.fork('key limit').below(3)) || null;
+  return { ...workload, segmentBytes, queues: { concurrencyPerKey, ...queues } };
 }
 
 /** The memory budget sets the size of the queue index's pages and cache. */

@@ -53,6 +53,7 @@ function configsOf(shape: QueueShape): Readonly<Record<string, string>> {
     ...(shape.quorum && { replication: 'quorum' }),
     'queue.mode': 'queue',
     'queue.order': shape.order,
+    ...(shape.concurrencyPerKey != null && { 'queue.concurrency.per.key': String(shape.concurrencyPerKey) }),
     'queue.delivery.limit': String(shape.deliveryLimit ?? -1),
     'queue.dead.letter': shape.deadLetter,
     'queue.max.length': String(shape.lengthMax ?? -1),

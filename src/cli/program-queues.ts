@@ -26,6 +26,11 @@ function withPolicy(command: Command): Command {
       'most messages that all consumers hold at once',
       wholeNumber('--max-concurrency', 1, INT32_MAX),
     )
+    .option(
+      '--max-concurrency-per-key <count>',
+      'most messages with the same key that they hold at once',
+      wholeNumber('--max-concurrency-per-key', 1, INT32_MAX),
+    )
     .option('--lock <duration>', 'how long a consumer may hold a message without renewing it (default 30s)')
     .option('--ttl <duration>', 'dead-letter messages that wait longer than this')
     .option('--history <duration>', 'keep finished and purged messages this long, for `queue replay`')

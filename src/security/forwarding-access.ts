@@ -3,6 +3,7 @@
  * same by hand: write to the target, create it if the broker would, and read the source.
  */
 import {
+  CONCURRENCY_PER_KEY,
   defaultDeadLetterTopic,
   invalidTopicName,
   listOf,
@@ -26,7 +27,13 @@ const DEAD_LETTER_TOPIC = 'queue.dead.letter.topic';
 /** These decide whether, when and where the broker moves a subscription's messages. */
 const MOVING_KEYS = [DEAD_LETTER_TOPIC, 'queue.dead.letter', 'queue.ttl.ms', 'queue.delivery.limit'];
 /** These hold messages back, so that they expire or overflow. */
-const HOLDING_KEYS = ['queue.paused', 'queue.rate.limit', 'queue.rate.period.ms', 'queue.concurrency'];
+const HOLDING_KEYS = [
+  'queue.paused',
+  'queue.rate.limit',
+  'queue.rate.period.ms',
+  'queue.concurrency',
+  CONCURRENCY_PER_KEY,
+];
 const LIMIT_KEYS = ['queue.max.length', 'queue.max.bytes', 'queue.overflow'];
 
 function usesDefaultDeadLetterTopic(configs: ReadonlyMap<string, string>): boolean {

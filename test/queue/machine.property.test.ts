@@ -7,7 +7,13 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Pager } from '../../src/queue/engine/index-store/index.ts';
-import { hashOf, plainRun, SubscriptionMachine, SubscriptionState } from '../../src/queue/engine/machine/index.ts';
+import {
+  hashOf,
+  plainRun,
+  SubscriptionMachine,
+  SubscriptionState,
+  unorderedKey,
+} from '../../src/queue/engine/machine/index.ts';
 import { buildQueueControl, readQueueControl } from '../../src/queue/engine/partition/control-record.ts';
 
 const LOCK_MS = 1000;
@@ -67,22 +73,33 @@ class Model {
   }
 
   take(holder, count, prefetch) {
-    const { order, inFlightMax } = this.policy;
-    const blocks = (earlier, later) => order === 'strict' || (later.key !== null && earlier.key === later.key);
     const acquired = this.messages.filter(({ state }) => state === 'acquired');
     const held = acquired.filter((message) => message.holder === holder).length;
-    const taken = this.messages
+    const taken = [];
+    while (taken.length < Math.min(count, prefetch - held, this.policy.inFlightMax - acquired.length)) {
+      const message = this.deliverable().find(({ offset }) => holder !== 'even' || offset % 2 === 0);
+      if (message === undefined) break;
+      this.move(message, 'acquired', { holder, attempts: message.attempts + 1, deadline: this.clock.time + LOCK_MS });
+      taken.push(message);
+    }
+    return taken;
+  }
+
+  /** In delivery order: the next message of each key that is below its limit, and those without a key. */
+  deliverable() {
+    const { order, concurrencyPerKey = Infinity } = this.policy;
+    const blocks = (earlier, later) =>
+      order === 'strict' || (order === 'key' && later.key !== null && earlier.key === later.key);
+    const running = (key) => this.messages.filter((each) => each.key === key && each.state === 'acquired').length;
+    return this.messages
       .filter(
         (each, index) => each.state === 'ready' && !this.messages.slice(0, index).some((other) => blocks(other, each)),
       )
-      .filter(({ offset }) => holder !== 'even' || offset % 2 === 0)
       .toSorted(
         (left, right) => left.priority - right.priority || (left.place ?? left.offset) - (right.place ?? right.offset),
       )
-      .slice(0, Math.max(0, Math.min(count, prefetch - held, inFlightMax - acquired.length)));
-    for (const message of taken)
-      this.move(message, 'acquired', { holder, attempts: message.attempts + 1, deadline: this.clock.time + LOCK_MS });
-    return taken;
+      .filter(({ key }, index, line) => key === null || line.findIndex((each) => each.key === key) === index)
+      .filter(({ key }) => key === null || running(key) < concurrencyPerKey);
   }
 }
 
@@ -107,8 +124,8 @@ class System {
   term = 0;
 
   constructor(policy) {
-    this.policy = policy;
-    this.model = new Model(policy, this.clock, () => this.end);
+    this.policy = { ...policy };
+    this.model = new Model(this.policy, this.clock, () => this.end);
     this.lead();
   }
 
@@ -135,7 +152,10 @@ class System {
   }
 
   publish({ count, priority, delayMs, ttlMs, key }) {
-    const keyed = this.policy.order === 'key' && key !== null;
+    const { order, concurrencyPerKey } = this.policy;
+    const keyed = (order === 'key' || concurrencyPerKey !== undefined) && key !== null;
+    if (keyed && count > 1) this.publish({ count: count - 1, priority, delayMs, ttlMs, key });
+    const hash = !keyed ? 0 : order === 'key' ? hashOf(key) : unorderedKey(hashOf(key));
     const first = this.end;
     this.end += keyed ? 1 : count;
     this.published += this.end - first;
@@ -143,7 +163,7 @@ class System {
     const dueAt = delayMs > 0 ? this.clock.time + delayMs : null;
     const expiresAt = this.clock.time + (ttlMs ?? 1e9);
     const run = { ...plainRun(first, this.end - 1, 10), state, priority, mark: dueAt ?? 0, expiresAt };
-    for (const replica of this.replicas) replica.state.publish({ ...run, key: keyed ? hashOf(key) : 0 });
+    for (const replica of this.replicas) replica.state.publish({ ...run, key: hash });
     for (let offset = first; offset < this.end; offset += 1)
       this.model.messages.push({
         offset,
@@ -204,6 +224,12 @@ class System {
     this.clock.time += ms;
   }
 
+  changeLimit({ limit }) {
+    if (this.policy.concurrencyPerKey === undefined) return;
+    this.policy.concurrencyPerKey = limit;
+    this.machine.configure(this.policy);
+  }
+
   failover() {
     this.replicas.reverse();
     this.lead();
@@ -252,10 +278,12 @@ const commands = fc.oneof(
   command(1, 'detach', { holder }),
   command(2, 'wait', { ms }),
   command(1, 'failover'),
+  command(1, 'changeLimit', { limit: small(3) }),
 );
 const policies = fc
   .record({
-    order: fc.constantFrom('none', 'key', 'strict'),
+    order: fc.constantFrom('none', 'none', 'key', 'strict'),
+    concurrencyPerKey: fc.constantFrom(undefined, undefined, 1, 2),
     deadLetter: fc.constantFrom('topic', 'bury', 'drop'),
     deliveryLimit: fc.constantFrom(null, 1, 3),
     inFlightMax: fc.constantFrom(3, 100),

@@ -1,4 +1,4 @@
-/** Reads `--backoff`, `--rate-limit` and `--max-concurrency` as the client's options. */
+/** Reads `--backoff`, `--rate-limit` and the concurrency limits as the client's options. */
 import type { FlowOptions } from '../../client/index.ts';
 import { BACKOFF } from '../../message/index.ts';
 import { durationOrNull } from '../../platform/units/index.ts';
@@ -9,6 +9,7 @@ export interface FlowFlags {
   readonly backoff?: string;
   readonly rateLimit?: string;
   readonly maxConcurrency?: number;
+  readonly maxConcurrencyPerKey?: number;
 }
 
 function backoffOption(text: string): FlowOptions {
@@ -29,12 +30,19 @@ function rateOption(text: string): FlowOptions {
   return { rateLimit: { max: Number(max), per } };
 }
 
-export function flowOptions({ retry, backoff, rateLimit, maxConcurrency }: FlowFlags): FlowOptions {
+export function flowOptions({
+  retry,
+  backoff,
+  rateLimit,
+  maxConcurrency,
+  maxConcurrencyPerKey,
+}: FlowFlags): FlowOptions {
   if (retry !== undefined && backoff !== undefined)
     throw new CliError(EXIT.usage, 'set only one of --retry and --backoff');
   return {
     ...(backoff !== undefined && backoffOption(backoff)),
     ...(rateLimit !== undefined && rateOption(rateLimit)),
     ...(maxConcurrency !== undefined && { maxConcurrency }),
+    ...(maxConcurrencyPerKey !== undefined && { maxConcurrencyPerKey }),
   };
 }

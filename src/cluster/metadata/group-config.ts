@@ -7,7 +7,7 @@
 import { INT32_MAX, integerOf, invalidConfigValue } from './config-definition.ts';
 import type { ConfigDefinition } from './config-definition.ts';
 import type { MetadataImage } from './image.ts';
-import { SUBSCRIPTION_CONFIGS } from './queue-config.ts';
+import { CONCURRENCY_PER_KEY, SUBSCRIPTION_CONFIGS } from './queue-config.ts';
 import { SHARE_CONFIGS } from './share-config.ts';
 
 export const GROUP_SESSION_TIMEOUT = 'consumer.session.timeout.ms';
@@ -47,7 +47,8 @@ export const GROUP_CONFIGS: readonly ConfigDefinition[] = [
     dynamic: true,
     doc: "List the group in RocketMQ's tools before it has consumed. Set by mqadmin updateSubGroup.",
   },
-  ...SUBSCRIPTION_CONFIGS,
+  // A group's configs reach any topic, whatever its partitions.
+  ...SUBSCRIPTION_CONFIGS.filter(({ key }) => key !== CONCURRENCY_PER_KEY),
   ...SHARE_CONFIGS,
 ];
 
@@ -60,6 +61,7 @@ export function groupConfigDefinition(key: string): ConfigDefinition | null {
 
 /** Null when this config of a group may be set to `value`; else why not, naming key, value and what is allowed. */
 export function invalidGroupConfig(key: string, value: string): string | null {
+  if (key === CONCURRENCY_PER_KEY) return `${key} is no group config: set it for a topic or a subscription`;
   const definition = groupConfigDefinition(key);
   if (definition === null) return `unknown group config '${key}'; valid configs: ${[...BY_KEY.keys()].join(', ')}`;
   return invalidConfigValue(definition, value);

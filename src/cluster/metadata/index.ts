@@ -175,6 +175,7 @@ export {
 export {
   durationsOf,
   ALLOW_REORDER,
+  CONCURRENCY_PER_KEY,
   configAboveLevel,
   invalidQueueConfigs,
   isTraced,
@@ -215,6 +216,7 @@ export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from '.
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
 export { ID_MARGINS, isTermJump, skipSchemaIds, TERM_JUMP } from './id-margins.ts';
 export { metadataClock } from './metadata-clock.ts';
+export { invalidKeyLimit, keyLimitAgainstGrowth } from './queue-key-limit.ts';
 export { growthWarning, orderOf } from './queue-order.ts';
 export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';
 export { alteredConfigs, configLayers, layerValues, remergedConfigs } from './config-layers.ts';

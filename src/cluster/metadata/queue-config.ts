@@ -16,6 +16,7 @@ import { invalidTopicName } from './topic-name.ts';
 
 export const QUEUE_MODE = 'queue.mode';
 export const RESTRICTED_TARGETS = 'queue.restricted.targets';
+export const CONCURRENCY_PER_KEY = 'queue.concurrency.per.key';
 export const TRANSIENT = 'queue.transient';
 export const ALLOW_REORDER = 'queue.growth.allow.reorder';
 export type QueueMode = 'queue' | 'subscriptions';
@@ -76,6 +77,12 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
     { kind: 'integer', min: -1, max: INT32_MAX },
     '-1',
     'Maximum acquired messages over all partitions; -1 means unlimited.',
+  ),
+  config(
+    CONCURRENCY_PER_KEY,
+    { kind: 'integer', min: -1, max: INT32_MAX },
+    '-1',
+    'Maximum acquired messages with the same key; -1 means unlimited. Needs a single partition.',
   ),
   config(
     'queue.dead.letter',
@@ -250,8 +257,9 @@ export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
 
 /** Why a node at this feature level would ignore one of a topic's configs; null if none would. */
 export function configAboveLevel(configs: ReadonlyMap<string, string>, featureLevel: number): string | null {
-  return configs.has(ALLOW_REORDER) && featureLevel < FeatureLevel.V9
-    ? `${ALLOW_REORDER} needs feature level ${FeatureLevel.V9}: run \`flotilla cluster upgrade\` first`
+  const key = [ALLOW_REORDER, CONCURRENCY_PER_KEY].find((each) => configs.has(each));
+  return key !== undefined && featureLevel < FeatureLevel.V9
+    ? `${key} needs feature level ${FeatureLevel.V9}: run \`flotilla cluster upgrade\` first`
     : null;
 }
 
@@ -266,7 +274,9 @@ export function invalidQueueConfigs(configs: ReadonlyMap<string, string>): strin
     return `queue.trace needs a topic that was created with ${QUEUE_MODE}=queue or ${QUEUE_MODE}=subscriptions`;
   if (mode !== 'queue' && isTransient({ configs }))
     return `${TRANSIENT} needs a topic that was created with ${QUEUE_MODE}=queue`;
-  const limited = ['queue.rate.limit', 'queue.concurrency'].find((key) => Number(configs.get(key) ?? -1) >= 0);
+  const limited = ['queue.rate.limit', 'queue.concurrency', CONCURRENCY_PER_KEY].find(
+    (key) => Number(configs.get(key) ?? -1) >= 0,
+  );
   if (limited !== undefined && (configs.get('queue.forward.topic') ?? '') !== '')
     return `${limited} limits deliveries, and a queue with queue.forward.topic makes none: remove one of them`;
   if (mode !== 'queue' && (configs.get('queue.forward.topic') ?? '') !== '')

@@ -3,7 +3,7 @@
  * results. One process sends in bulks and runs one worker. A round lasts from the first send until the last job is recorded as finished.
  * Then it times single jobs from send to handler, one after the other and with pauses. Last, for Flotilla alone, it times 1,000 gets and
  * cancels at once, and pages of a list of `--backlog` jobs. `--children` compares child jobs with BullMQ's flows.
- * It, `--latency`, `--calls` and `--pages` run only their parts.
+ * `--tenants` times a small tenant's job behind `--jobs` of another. These two, `--latency`, `--calls` and `--pages` run only their parts.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { Figures, figureTable, percentile, rounded } from '../figure.ts';
@@ -15,6 +15,7 @@ import { startFlotilla } from './flotilla.ts';
 import { emailOf } from './job-system.ts';
 import type { JobQueue, JobSystem } from './job-system.ts';
 import { jobLatencies } from './latency.ts';
+import { measureTenants } from './tenants.ts';
 
 /** Sends in flight are so many bulks of so many jobs. */
 const [LANES, BULK] = [8, 500];
@@ -154,6 +155,7 @@ async function main(): Promise<number> {
       calls: { type: 'boolean' },
       pages: { type: 'boolean' },
       children: { type: 'boolean' },
+      tenants: { type: 'boolean' },
     },
   });
   const load = {
@@ -168,8 +170,10 @@ async function main(): Promise<number> {
   }
   const all: Figure[] = [];
   const figuresOf = (name: string): Figures => new Figures(name, 'always', (figure) => all.push(figure));
-  const isAll = [values.latency, values.calls, values.pages, values.children].every((part) => part === undefined);
-  const { latency = isAll, calls = isAll, pages = isAll, children = isAll } = values;
+  const isAll = [values.latency, values.calls, values.pages, values.children, values.tenants].every(
+    (part) => part === undefined,
+  );
+  const { latency = isAll, calls = isAll, pages = isAll, children = isAll, tenants = isAll } = values;
   const systems: JobSystem[] = [];
   try {
     for (const start of latency || children ? [startFlotilla, startBullMq] : []) systems.push(await start());
@@ -183,6 +187,7 @@ async function main(): Promise<number> {
   }
   if (children) await measureWaits(figuresOf('child jobs'));
   if (calls || pages) await measureAdmin({ calls, pages }, load, figuresOf);
+  if (tenants) await measureTenants(load.jobs, figuresOf('limit for each key'));
   console.log(figureTable(all));
   return 0;
 }

@@ -22,6 +22,8 @@ export interface FlowOptions {
   readonly rateLimit?: RateLimit | null | undefined;
   /** Most messages that all workers together hold at once, or `Infinity`. */
   readonly maxConcurrency?: number | undefined;
+  /** Most messages with the same `orderKey`, or else `key`, that they hold at once, or `Infinity`. Needs a single partition. */
+  readonly maxConcurrencyPerKey?: number | undefined;
   /** Replaces `retry`. */
   readonly backoff?: Backoff | undefined;
 }

@@ -19,6 +19,7 @@ import {
   invalidClusterConfig,
   invalidGroupConfig,
   configAboveLevel,
+  invalidKeyLimit,
   invalidQueueConfigs,
   invalidTopicConfig,
   isMirroredConfig,
@@ -152,7 +153,10 @@ function changesOf(image: MetadataImage, target: Target, change: ResourceChange)
   else if (isTransient({ configs: after }))
     return refusal('invalid-config', `${TRANSIENT} can be set only when a queue is created`);
   const altered = alteredConfigs(image, target.topic, named, change.replaceAll);
-  const conflict = invalidQueueConfigs(altered.configs) ?? configAboveLevel(altered.configs, image.featureLevel);
+  const conflict =
+    invalidQueueConfigs(altered.configs) ??
+    configAboveLevel(altered.configs, image.featureLevel) ??
+    invalidKeyLimit(target.topic, target.topic.partitions.length, altered.configs);
   if (conflict !== null) return refusal('invalid-config', conflict);
   const records = layeredChanges(target.topic, altered);
   return refuseMirrored(image, target.scope, records) ?? records;

@@ -1,8 +1,10 @@
 /** Creates, configures and removes the subscriptions of a topic. Repeating a command after an unknown outcome is safe. */
 import type { Purpose } from '../../memory/index.ts';
 import {
+  configAboveLevel,
   hasRoomFor,
   invalidConfigValue,
+  invalidKeyLimit,
   queueMode,
   SUBSCRIPTION_CONFIGS,
   SUBSCRIPTION_STARTS,
@@ -89,7 +91,7 @@ function subscribable(image: MetadataImage, { topicId, group }: ChangeSubscripti
 
 /** Returns the existing object if nothing changes. */
 function changed(
-  { security }: MetadataImage,
+  { security, featureLevel }: MetadataImage,
   topic: Topic,
   group: string,
   change: NonNullable<ChangeSubscription['change']>,
@@ -114,6 +116,8 @@ function changed(
     if (text === null) configs.delete(key);
     else configs.set(key, text);
   }
+  const conflict = configAboveLevel(configs, featureLevel) ?? invalidKeyLimit(topic, topic.partitions.length, configs);
+  if (conflict !== null) return refused('invalid', conflict);
   if (before === undefined)
     return { generation: version + 1, partitions: topic.partitions.length, start: change.start, configs };
   return change.configs.every(({ key }) => configs.get(key) === before.configs.get(key))

@@ -17,10 +17,12 @@ import {
   countMachines,
   growingFactor,
   HALF_TOPIC_PREFIX,
+  invalidKeyLimit,
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
   isSameOwner,
+  keyLimitAgainstGrowth,
   nextIdBase,
   placementOf,
   preferredRacks,
@@ -188,6 +190,8 @@ function createTopic(
   const leaderRacks = preferredRacks(image, configured);
   const assignments = assign(image, topic, progress, { ...context, leaderRacks });
   if ('reason' in assignments) return assignments;
+  const conflict = invalidKeyLimit({ name: topic.name, ...configured }, assignments.length);
+  if (conflict !== null) return refusal('invalid-config', conflict);
   const addition = additionOf(configured, 1, assignments);
   const full = refuseMemory(image, topic, assignments.length, progress.room, addition);
   if (full !== null) return full;
@@ -586,6 +590,8 @@ function addPartitions(
         ? `Topic already has ${present} partition(s).`
         : `Topic '${topic.name}' currently has ${present} partition(s); ${item.count} would not be an increase.`,
     );
+  const conflict = keyLimitAgainstGrowth(topic, item.count);
+  if (conflict !== null) return refusal('invalid-partitions', conflict);
   const tooMany = refuseCount(added, progress, context) ?? progress.room.refuse(metadataOnly(added), 'growth');
   if (tooMany !== null) return tooMany;
   const replicationFactor = topicReplicationFactor(topic);

@@ -1,7 +1,7 @@
 /**
  * A sorted table of fixed-width rows of non-negative integers: a B+ tree on a {@link Pager}.
  *
- * The key is the first two or three columns. A row of an inner page is (key, child id, child version), where the key is a lower
+ * The key is the first two to four columns. A row of an inner page is (key, child id, child version), where the key is a lower
  * bound of the child; that of the first row is never compared. Pages are not merged, only freed when they are empty.
  */
 import { allocateCells, releaseCells } from './cells.ts';
@@ -14,8 +14,13 @@ export type TableRoot = readonly [id: number, version: number];
 /** The columns of an inner row after its key. */
 const POINTER_WIDTH = 2;
 
-/** The position of the first row from `from` whose key is at least (a, b, c). With a key of two columns, `c` is 0. */
-function lowerBound({ cells, length, width }: Page, a: number, b: number, c = 0, from = 0): number {
+function isRestBelow(cells: Page['cells'], at: number, c: number, d: number): boolean {
+  const third = cells[at + 2] ?? 0;
+  return third < c || (d > 0 && third === c && (cells[at + 3] ?? 0) < d);
+}
+
+/** The position of the first row from `from` whose key is at least (a, b, c, d). Columns that the key lacks are 0. */
+function lowerBound({ cells, length, width }: Page, a: number, b: number, c = 0, d = 0, from = 0): number {
   let low = from;
   let high = (length / width) | 0;
   while (low < high) {
@@ -23,17 +28,18 @@ function lowerBound({ cells, length, width }: Page, a: number, b: number, c = 0,
     const at = middle * width;
     const major = cells[at] ?? 0;
     const minor = cells[at + 1] ?? 0;
-    if (major < a || (major === a && (minor < b || (c > 0 && minor === b && (cells[at + 2] ?? 0) < c))))
+    if (major < a || (major === a && (minor < b || (c + d > 0 && minor === b && isRestBelow(cells, at, c, d)))))
       low = middle + 1;
     else high = middle;
   }
   return low * width;
 }
 
-/** The position of the inner row whose child covers (a, b, c). */
-function childPosition(page: Page, a: number, b: number, c = 0): number {
-  const hasThird = page.width - POINTER_WIDTH === 3;
-  return (hasThird ? lowerBound(page, a, b, c + 1, 1) : lowerBound(page, a, b + 1, 0, 1)) - page.width;
+/** The position of the inner row whose child covers (a, b, c, d). */
+function childPosition(page: Page, a: number, b: number, c = 0, d = 0): number {
+  const keyWidth = page.width - POINTER_WIDTH;
+  if (keyWidth === 2) return lowerBound(page, a, b + 1, 0, 0, 1) - page.width;
+  return (keyWidth === 3 ? lowerBound(page, a, b, c + 1, 0, 1) : lowerBound(page, a, b, c, d + 1, 1)) - page.width;
 }
 
 /** Whether (a, b) lies between the first and the last key of a leaf. */
@@ -77,13 +83,13 @@ function removeRow(page: Page, at: number): void {
 export class Table {
   readonly #pager: Pager;
   readonly #width: number;
-  readonly #keyWidth: 2 | 3;
+  readonly #keyWidth: 2 | 3 | 4;
   #rootId: number;
   #rootVersion: number;
   /** The leaf of the last operation. The next one is often for the same row, or a neighbour. */
   #recent: Page | null = null;
 
-  constructor(pager: Pager, width: number, [id, version]: TableRoot = [0, 0], keyWidth: 2 | 3 = 2) {
+  constructor(pager: Pager, width: number, [id, version]: TableRoot = [0, 0], keyWidth: 2 | 3 | 4 = 2) {
     this.#pager = pager;
     this.#width = width;
     this.#keyWidth = keyWidth;
@@ -133,12 +139,12 @@ export class Table {
   }
 
   /** Returns whether the row existed. */
-  delete(a: number, b: number, c = 0): boolean {
+  delete(a: number, b: number, c = 0, d = 0): boolean {
     if (this.#rootId === 0) return false;
     const leaf = this.#recentLeaf(a, b);
-    if (leaf !== null && this.#pager.isDirty(leaf) && leaf.length > leaf.width) return this.#delete(leaf, a, b, c);
+    if (leaf !== null && this.#pager.isDirty(leaf) && leaf.length > leaf.width) return this.#delete(leaf, a, b, c, d);
     let root = this.#rootPage();
-    if (!this.#delete(root, a, b, c)) return false;
+    if (!this.#delete(root, a, b, c, d)) return false;
     while (!root.leaf && root.length === root.width) {
       const child = this.#child(root, 0);
       this.#pager.free(root);
@@ -161,7 +167,7 @@ export class Table {
 
   #recentLeaf(a: number, b: number): Page | null {
     const leaf = this.#recent;
-    if (leaf === null || this.#keyWidth === 3 || !covers(leaf, a, b)) return null;
+    if (leaf === null || this.#keyWidth > 2 || !covers(leaf, a, b)) return null;
     // One that was read without caching may be outdated.
     return this.#pager.isDirty(leaf) || this.#pager.cached(leaf.id) === leaf ? leaf : null;
   }
@@ -184,8 +190,9 @@ export class Table {
     return [...cells.slice(0, this.#keyWidth), id, version];
   }
 
-  #hasKey({ cells, length }: Page, at: number, a: number, b: number, c: number): boolean {
-    return at < length && cells[at] === a && cells[at + 1] === b && (this.#keyWidth === 2 || cells[at + 2] === c);
+  #hasKey({ cells, length }: Page, at: number, a: number, b: number, c: number, d: number): boolean {
+    if (at >= length || cells[at] !== a || cells[at + 1] !== b) return false;
+    return this.#keyWidth === 2 || (cells[at + 2] === c && (this.#keyWidth === 3 || cells[at + 3] === d));
   }
 
   #cells(page: Page): readonly number[] {
@@ -224,16 +231,17 @@ export class Table {
     const a = row[0] ?? 0;
     const b = row[1] ?? 0;
     const c = this.#keyWidth === 2 ? 0 : (row[2] ?? 0);
+    const d = this.#keyWidth === 4 ? (row[3] ?? 0) : 0;
     const { cells } = page;
     this.#pager.touch(page);
     if (page.leaf) {
-      const at = lowerBound(page, a, b, c);
+      const at = lowerBound(page, a, b, c, d);
       this.#recent = page;
-      if (!this.#hasKey(page, at, a, b, c)) return this.#insert(page, at, row);
+      if (!this.#hasKey(page, at, a, b, c, d)) return this.#insert(page, at, row);
       setRow(page, at, row);
       return null;
     }
-    const at = childPosition(page, a, b, c);
+    const at = childPosition(page, a, b, c, d);
     const child = this.#child(page, at);
     const sibling = this.#put(child, row);
     cells[at + this.#keyWidth + 1] = child.version;
@@ -252,10 +260,10 @@ export class Table {
   }
 
   /** Returns whether the row existed. */
-  #delete(page: Page, a: number, b: number, c: number): boolean {
-    const at = page.leaf ? lowerBound(page, a, b, c) : childPosition(page, a, b, c);
+  #delete(page: Page, a: number, b: number, c: number, d: number): boolean {
+    const at = page.leaf ? lowerBound(page, a, b, c, d) : childPosition(page, a, b, c, d);
     const child = page.leaf ? null : this.#child(page, at);
-    if (child === null ? !this.#hasKey(page, at, a, b, c) : !this.#delete(child, a, b, c)) return false;
+    if (child === null ? !this.#hasKey(page, at, a, b, c, d) : !this.#delete(child, a, b, c, d)) return false;
     this.#pager.touch(page);
     if (child === null) this.#recent = page;
     else if (child.length === 0) this.#pager.free(child);

@@ -24,6 +24,7 @@ export type { Ending } from './attempts.ts';
 export { IDLE_STATUS } from './consumers.ts';
 export { holderPrefix } from './holders.ts';
 export type { Mobility } from './holders.ts';
+export { unorderedKey } from './key-lines.ts';
 export { among } from './locks.ts';
 export { packBackoff } from './packed-backoff.ts';
 export type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';

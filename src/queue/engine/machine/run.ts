@@ -41,7 +41,7 @@ export interface Run {
   attemptsMax: number;
   /** The message's own backoff (packed-backoff.ts); 0: none. */
   backoff: number;
-  /** The hash of the ordering key; 0: none. A run with a key has one message. */
+  /** The hash of the ordering key, or its `unorderedKey`; 0: none. A run with a key has one message. */
   key: number;
   /** The base offset of the batch that holds the records. It is above `last` once they were copied forward. */
   location: number;

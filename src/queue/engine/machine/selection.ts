@@ -1,8 +1,9 @@
-/** Finds the next ready messages that a consumer may get: by order, message group, filter, selector and expiry. */
+/** Finds the next ready messages that a consumer may get: by order, message group, key limit, filter, selector and expiry. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { isSuspect } from './attempts.ts';
 import type { Consumers, MachineConsumer } from './consumers.ts';
 import { GroupLookahead } from './group-lookahead.ts';
+import { KeyLimit } from './key-limit.ts';
 import { MessageGroups } from './message-groups.ts';
 import { PassedRanges } from './passed-ranges.ts';
 import { earlier, FRONT, positionAfter, positionOf, precedes } from './ready-line.ts';
@@ -54,6 +55,7 @@ export class Selection {
   #furthest = FRONT;
   readonly #lookaheads = new Map<MachineConsumer, GroupLookahead>();
   #groups: MessageGroups | null = null;
+  #keyLimit: KeyLimit | null = null;
   /** The only consumer that groups may stay pinned to; null if any may keep them. */
   #active: MachineConsumer | null = null;
 
@@ -98,7 +100,14 @@ export class Selection {
           for (const each of this.#lookaheads.values()) each.revisit(head.key, head.first, Infinity);
         },
       });
-    state.onKeyed = this.#groups && this.#onKeyed.bind(this);
+    if (policy.concurrencyPerKey === undefined) this.#keyLimit = null;
+    else (this.#keyLimit ??= new KeyLimit(state, (next) => this.#onReady(next))).max = policy.concurrencyPerKey;
+    state.onKeyed = (this.#groups ?? this.#keyLimit) && this.#onKeyed.bind(this);
+  }
+
+  /** Whether the limit for each key lets one more message of this run be acquired. */
+  admits(run: Run): boolean {
+    return this.#keyLimit?.admits(run) !== false;
   }
 
   /** A consumer on standby gets no messages, so its groups go to the single active one. */
@@ -189,7 +198,7 @@ export class Selection {
   #search(consumer: MachineConsumer): Run | null {
     let run = this.#nextUnpassed(consumer);
     const isAllKnown = this.#environment.damage?.hasHoles !== true && this.#transitions.state.outdated === null;
-    if (this.#groups === null && !consumer.status.skipsSuspects && isAllKnown) return run;
+    if (this.#groups === null && this.#keyLimit === null && !consumer.status.skipsSuspects && isAllKnown) return run;
     for (; run !== null && !this.#isFor(run, consumer); run = this.#nextUnpassed(consumer)) {
       if (this.steps <= 0 || this.#environment.damage?.awaitsRepair(run.location) === true) return null;
       this.steps -= 1;
@@ -242,7 +251,7 @@ export class Selection {
   #isFor(run: Run, consumer: MachineConsumer): boolean {
     if (this.#environment.damage?.isDamaged(run.location) === true || this.awaitsReshaping(run)) return false;
     if (consumer.status.skipsSuspects && this.isSuspect(run, consumer)) return false;
-    return (this.#groups?.ownerOf(run.key) ?? consumer.owner) === consumer.owner;
+    return this.admits(run) && (this.#groups?.ownerOf(run.key) ?? consumer.owner) === consumer.owner;
   }
 
   #lookAhead(consumer: MachineConsumer, next: Run | null): Run | null {
@@ -256,6 +265,8 @@ export class Selection {
 
   #onKeyed(run: Run, from: MessageState | null, to: MessageState | 'done'): void {
     this.#groups?.onChange(run, from, to);
+    this.#keyLimit?.onChange(run, from, to);
+    if (this.#groups === null) return;
     this.#wakeFor(run);
     for (const [consumer, each] of this.#lookaheads) {
       this.#consumers.wake(consumer);

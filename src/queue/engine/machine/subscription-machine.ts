@@ -465,7 +465,7 @@ export class SubscriptionMachine extends SubscriptionView {
     const run = this.state.at(offset);
     if (run === null || !this.#consumers.has(consumer) || consumer.heldCount >= consumer.prefetch) return [];
     if (!WAITING.includes(run.state) && run.state !== 'buried') return [];
-    if (this.policy.isPaused === true || this.permits?.available === 0) return [];
+    if (this.policy.isPaused === true || this.permits?.available === 0 || !this.#selection.admits(run)) return [];
     return [this.#acquire(consumer, { ...run, first: offset, last: offset }, this.#transitions.nextMark(), false)];
   }
 
@@ -502,7 +502,9 @@ export class SubscriptionMachine extends SubscriptionView {
         if (able === 0) continue;
         if (this.#isOutranked(tier) || (pushes.length > before && !mayPush())) break;
         const total = Math.min(this.state.count('ready'), this.#room(), this.permits?.available ?? Infinity);
-        const share = Math.max(1, Math.floor(total / able));
+        // Few of the ready messages may be within their keys' limit, and one consumer must not get them all.
+        const share =
+          able > 1 && this.policy.concurrencyPerKey !== undefined ? 1 : Math.max(1, Math.floor(total / able));
         // New message groups go round, like single messages.
         const groupsMax = able > 1 ? 1 : Infinity;
         line.some(tier, (consumer) => {

@@ -9,7 +9,8 @@ import { BufferedLine, Pager, Table } from '../index-store/index.ts';
 import type { Decoder, Encoder, TableRoot } from '../index-store/index.ts';
 import { History } from './history.ts';
 import { ownerOf } from './holders.ts';
-import { FRONT, positionAfter, ReadyLine } from './ready-line.ts';
+import { isUnordered, KeyLines } from './key-lines.ts';
+import { FRONT, isBefore, positionAfter, ReadyLine } from './ready-line.ts';
 import type { Position } from './ready-line.ts';
 import {
   CAUSE_CODES,
@@ -125,6 +126,7 @@ export class SubscriptionState {
   totals: Totals;
   readonly history: History;
   readonly ready: ReadyLine;
+  keyLines: KeyLines;
   /** Called when messages join the `ready` line. */
   onReady: ((run: Run) => void) | null = null;
   /** Called after a message with a key was added (from null) or changed. */
@@ -165,6 +167,7 @@ export class SubscriptionState {
     const lines = LINES.map((line) => [line, line === 'waiting' ? new Table(pager, 2) : tableOf(line)]);
     this.#lines = Object.fromEntries(lines) as Record<Line, Table | BufferedLine>;
     this.ready = new ReadyLine(pager, this.#lines.ready);
+    this.keyLines = new KeyLines(pager);
     this.#counts = saved?.numbers() ?? new Array<number>(WAITING_VALUES).fill(0);
     this.#bytes = saved?.numbers() ?? new Array<number>(WAITING_VALUES).fill(0);
     this.#urgent = saved?.number() ?? 0;
@@ -191,6 +194,10 @@ export class SubscriptionState {
     this.#lines.waiting = new Table(pager, 2, root);
   }
 
+  loadKeyLines(pager: Pager, root: TableRoot): void {
+    this.keyLines = new KeyLines(pager, root);
+  }
+
   /** A checkpoint stores their buffers apart from the rest. */
   get bufferedLines(): readonly BufferedLine[] {
     return this.#tables().filter((table) => table instanceof BufferedLine);
@@ -201,6 +208,7 @@ export class SubscriptionState {
     for (const table of this.#tables()) table.clear();
     this.#lines.waiting.clear();
     this.ready.yielded.clear();
+    this.keyLines.table.clear();
     this.history.destroy();
   }
 
@@ -283,6 +291,13 @@ export class SubscriptionState {
     return run;
   }
 
+  /** The message of this key that is in the `ready` line. */
+  readyOfKey(key: number): Run | null {
+    const offset = isUnordered(key) ? this.keyLines.first(key) : this.#headOf(key);
+    const run = offset === null ? null : this.from(offset);
+    return run?.state === 'ready' ? run : null;
+  }
+
   /** The run that follows `run` in the line of its state. */
   after(run: Run): Run | null {
     if (run.state === 'ready') return this.firstReady(positionAfter(run));
@@ -351,6 +366,7 @@ export class SubscriptionState {
       this.#account(reshaped, 1);
     } else {
       this.#leaveKey(old);
+      if (old.key !== 0) this.onKeyed?.(old, old.state, 'done');
       this.restore(reshaped);
     }
   }
@@ -378,7 +394,7 @@ export class SubscriptionState {
   /** Adds messages in any state without counting an event. None of their offsets may be present. */
   restore(run: Run): void {
     if (run.key !== 0) {
-      const head = this.#headOf(run.key);
+      const head = isUnordered(run.key) ? null : this.#headOf(run.key);
       if (head !== null && head > run.last) this.ready.delete(present(this.from(head), 'the run of a line entry'));
       this.#lines.keys.put([run.key, run.last]);
     }
@@ -489,6 +505,7 @@ export class SubscriptionState {
   #derived(): ReadonlyMap<string, readonly number[]> {
     return new Map(LINES.map((line): [string, readonly number[]] => [line, this.#lines[line].cells()]))
       .set('yielded', this.ready.yielded.cells())
+      .set('key lines', this.keyLines.table.cells())
       .set('runs', this.#runs.cells())
       .set('counts', this.#counts)
       .set('bytes', this.#bytes)
@@ -529,14 +546,16 @@ export class SubscriptionState {
     this.#runs.put(rowOf(run));
     if (run.state !== 'ready') this.#lines[run.state].put([sortValue(run), run.last]);
     else if (isRest) this.ready.add(run);
+    else if (isUnordered(run.key)) this.#joinKeyLine(run);
     else if (run.key === 0 || this.#lines.keys.seek(run.key)?.[1] === run.last) this.#offer(run);
     if (canExpire(run)) this.#lines.expiring.put([run.expiresAt, run.last]);
     if (run.location > run.last) this.#lines.copied.put([run.location, run.last]);
   }
 
   #unlink(run: Run): void {
-    if (run.state === 'ready') this.ready.delete(run);
-    else this.#lines[run.state].delete(sortValue(run), run.last);
+    if (run.state !== 'ready') this.#lines[run.state].delete(sortValue(run), run.last);
+    else if (isUnordered(run.key)) this.#leaveKeyLine(run);
+    else this.ready.delete(run);
     if (canExpire(run)) this.#lines.expiring.delete(run.expiresAt, run.last);
     if (run.location > run.last) this.#lines.copied.delete(run.location, run.last);
   }
@@ -546,13 +565,29 @@ export class SubscriptionState {
     this.onReady?.(run);
   }
 
+  #joinKeyLine(run: Run): void {
+    const former = this.readyOfKey(run.key);
+    this.keyLines.add(run);
+    if (former !== null && isBefore(former, run)) return;
+    if (former !== null) this.ready.delete(former);
+    this.#offer(run);
+  }
+
+  #leaveKeyLine(run: Run): void {
+    const wasFirst = this.keyLines.first(run.key) === run.last;
+    this.keyLines.delete(run);
+    if (!wasFirst) return;
+    this.ready.delete(run);
+    const next = this.readyOfKey(run.key);
+    if (next !== null) this.#offer(next);
+  }
+
   /** A finished message lets the next one with its key go. */
   #leaveKey({ key, last }: Run): void {
     if (key === 0) return;
     this.#lines.keys.delete(key, last);
-    const offset = this.#headOf(key);
-    const head = offset === null ? null : this.from(offset);
-    if (head?.state === 'ready') this.#offer(head);
+    const head = isUnordered(key) ? null : this.readyOfKey(key);
+    if (head !== null) this.#offer(head);
   }
 
   /** The offset of the first message with this key. */

@@ -123,6 +123,8 @@ export interface SubscriptionPolicy {
   readonly inFlightMax: number;
   readonly isPaused?: boolean;
   readonly limits?: FlowLimits | undefined;
+  /** Acquired messages with the same key. */
+  readonly concurrencyPerKey?: number | undefined;
   readonly order: 'none' | 'key' | 'group' | 'strict';
   readonly singleActiveConsumer: boolean;
   /** Source text of the filters; null: none. A message must pass both. */

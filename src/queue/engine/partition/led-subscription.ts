@@ -379,7 +379,9 @@ export class LedSubscription implements Subscription {
     return this.#run((machine) => machine.list(state, from, count));
   }
   page(name: PagedState, from: PagePosition, count: number): OffsetPage {
-    return this.#run(({ state, policy }) => linePage(state, name, from, count, policy.order !== 'none'));
+    return this.#run(({ state, policy }) =>
+      linePage(state, name, from, count, policy.order !== 'none' || policy.concurrencyPerKey !== undefined),
+    );
   }
   outcomes(state: FinishedState, before: number, count: number): Promise<EndedPage | null> {
     return this.#host.flush() ? this.#reportReader.outcomes(state, before, count) : Promise.resolve(null);

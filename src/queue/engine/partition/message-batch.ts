@@ -16,13 +16,15 @@ import { finish } from '../../../../storage/index.ts';
 import { HEADER_PREFIX, isForwardedBatch, needsVerdict, withoutAsserted } from '../../../message/index.ts';
 import { idUseOf } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
-import { hashOf, packBackoff, plainRun, UNDECIDED_OWNER } from '../machine/index.ts';
+import { hashOf, packBackoff, plainRun, UNDECIDED_OWNER, unorderedKey } from '../machine/index.ts';
 import type { Run } from '../machine/index.ts';
 import { orderKeyOf, readAttributes } from '../message/index.ts';
 
 /** The parts of a policy that are built into the index. `PartitionState.reshape` follows their changes. */
 export interface IndexShape {
   readonly keyed: boolean;
+  /** With `keyed`: the keys have a concurrency limit, and no order. */
+  readonly unordered?: boolean;
   readonly ttlMs: number | null;
   /** Runs have a `valueSize`. */
   readonly sized?: boolean;
@@ -182,7 +184,7 @@ export class MessageBatch {
       if (group !== null && onlyGroup !== null && onlyGroup !== group && isForwardedBatch(this.header)) continue;
       const run = newRun(record.offset, record.offset, Math.min(expiresAt ?? Infinity, expiry));
       const key = shape.keyed ? orderKeyOf(record) : null;
-      run.key = key === null ? 0 : hashOf(key);
+      if (key !== null) run.key = shape.unordered === true ? unorderedKey(hashOf(key)) : hashOf(key);
       run.priority = priority;
       if (shape.sized === true) run.valueSize = record.value?.length ?? 0;
       run.lockMs = Math.ceil(lockMs ?? 0);

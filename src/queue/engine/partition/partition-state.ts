@@ -72,10 +72,12 @@ export interface Checkpoint {
   readonly writes: PageWrites;
 }
 
-const flagsOf = ({ keyed, sized = false }: IndexShape): number => Number(keyed) + 2 * Number(sized);
+const flagsOf = ({ keyed, sized = false, unordered = false }: IndexShape): number =>
+  Number(keyed) + 2 * Number(sized) + 4 * Number(unordered);
 const shapeOfFlags = (flags: number, ttlMs: number | null): IndexShape => ({
   keyed: flags % 2 === 1,
-  sized: flags >= 2,
+  sized: flags % 4 >= 2,
+  unordered: flags >= 4,
   ttlMs,
 });
 
@@ -179,6 +181,8 @@ export class PartitionState {
       loaded.scheduleOffsets = new Map(decoder.list(() => [decoder.text(), decoder.number()] as const));
     if (!decoder.done)
       for (const { state } of subscriptions) state.loadWaiting(loaded.pager, [decoder.number(), decoder.number()]);
+    if (!decoder.done)
+      for (const { state } of subscriptions) state.loadKeyLines(loaded.pager, [decoder.number(), decoder.number()]);
     return decoder.done ? loaded : null;
   }
 
@@ -216,8 +220,11 @@ export class PartitionState {
       encoder.text(key);
       encoder.number(offset);
     }
-    if (states.some(({ waitingRoot: [id] }) => id !== 0))
+    const keyRoots = states.map(({ keyLines }) => keyLines.table.root);
+    const hasKeyLines = keyRoots.some(([id]) => id !== 0);
+    if (hasKeyLines || states.some(({ waitingRoot: [id] }) => id !== 0))
       for (const value of states.flatMap(({ waitingRoot }) => waitingRoot)) encoder.number(value);
+    if (hasKeyLines) for (const value of keyRoots.flat()) encoder.number(value);
     return { bytes: encoder.finish(), position, writes };
   }
 
@@ -275,7 +282,8 @@ export class PartitionState {
       state.outdated === null &&
       state.isInAppendOrder &&
       ttlMs < (shape.ttlMs ?? Infinity);
-    const lacksKeys = wanted.keyed && (!shape.keyed || state.outdated?.lacksKeys === true);
+    const hasSameKeys = shape.keyed && (shape.unordered === true) === (wanted.unordered === true);
+    const lacksKeys = wanted.keyed && (!hasSameKeys || state.outdated?.lacksKeys === true);
     const range = { from: 0, end: cursor ?? this.applied };
     subscription.shape = wanted;
     state.shortened = isOnlyShorter ? { ...range, ttlMs } : null;

@@ -1,5 +1,6 @@
 /** Reads a subscription's policy from the `queue.*` configs: its own value, else the group's, the topic's or the default. */
 import {
+  CONCURRENCY_PER_KEY,
   defaultDeadLetterTopic,
   durationsOf,
   integerOf,
@@ -93,6 +94,7 @@ export function subscriptionPolicy(
     inFlightMax: integerOf(text('queue.max.in.flight')),
     isPaused: text('queue.paused') === 'true',
     limits: rate === null && concurrency === null ? undefined : { rate, periodMs, concurrency },
+    concurrencyPerKey: limit(CONCURRENCY_PER_KEY) ?? undefined,
     order: text('queue.order') as SubscriptionPolicy['order'],
     singleActiveConsumer: text('queue.single.active.consumer') === 'true',
     tagFilter: text('queue.filter.tags') || null,

@@ -524,8 +524,10 @@ export class QueuePartition implements QueueHooks {
   }
 
   #shapeOf(group: string): IndexShape {
-    const { order, ttlMs, countsValueBytes: sized = false } = this.#options.policyOf(group);
-    return { keyed: order === 'key' || order === 'group', sized, ttlMs };
+    const { order, concurrencyPerKey, ttlMs, countsValueBytes: sized = false } = this.#options.policyOf(group);
+    const isOrdered = order === 'key' || order === 'group';
+    const unordered = !isOrdered && concurrencyPerKey !== undefined;
+    return { keyed: isOrdered || unordered, unordered, sized, ttlMs };
   }
 
   #guard(action: () => void): void {

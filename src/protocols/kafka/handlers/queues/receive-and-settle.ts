@@ -176,9 +176,8 @@ class QueueConsumers {
     if (limitedPrefetch < 1 || limitedPrefetch >= maxMessages) return maxMessages;
     const image = this.#broker.image();
     const topic = image.topicsByName.get(name);
-    return topic !== undefined && subscriptionPolicy(image, topic, group).limits !== undefined
-      ? limitedPrefetch
-      : maxMessages;
+    const policy = topic && subscriptionPolicy(image, topic, group);
+    return (policy?.limits ?? policy?.concurrencyPerKey) === undefined ? maxMessages : limitedPrefetch;
   }
 
   #session(request: ReceiveRequest, prefetch: number, context: RequestContext): Result<ConsumerSession> {
