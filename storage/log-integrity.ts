@@ -104,7 +104,14 @@ export interface HeaderTrace {
 
 export type CopyResponse =
   /** All that the log has from the request's base to `end`. Records up to `compacted` may have replaced some. */
-  | { readonly kind: 'batches'; readonly end: Offset; readonly bytes: Uint8Array; readonly compacted: LogPosition }
+  | {
+      readonly kind: 'batches';
+      readonly end: Offset;
+      readonly bytes: Uint8Array;
+      readonly compacted: LogPosition;
+      /** See `Removals.goneEnd`. Without it, any tombstone below `compacted` may be gone. */
+      readonly goneEnd?: Offset;
+    }
   /** Up to `end`, its copy is damaged or deleted. */
   | {
       readonly kind: 'missing';

@@ -7,7 +7,6 @@
  *
  * Between two replicas, a committed transaction only supersedes older records with its keys.
  */
-import { partitionGroup } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
 import type { LogRecord } from '../../storage/batch/index.ts';
 import { LogFailed } from '../../storage/index.ts';
@@ -29,15 +28,12 @@ interface Copy extends LoggedRecords {
 /** All replicas of compacted topics that run. What anybody can read has been read before. */
 export async function compactedReplicas(cluster: SimCluster, history: History): Promise<void> {
   const keyed = new KeyedRecords(history);
-  // A repair does not tell its log which tombstones the donor had removed.
-  const mayHaveRepaired = cluster.numbers().some((node) => cluster.machine(node).disk.damages > 0);
   for (const topic of cluster.image()?.topicsById.values() ?? []) {
     if (topic.configs.get('cleanup.policy')?.includes('compact') !== true) continue;
     const label = history.label(topic.name, topic.id);
     const rule = history.compacted.rule(label);
     for (const { index, replicas } of topic.partitions) {
       const name = `${topic.name}-${index}`;
-      const group = partitionGroup(topic.id, index);
       const copies: Copy[] = [];
       for (const node of replicas) {
         const partition = cluster.node(node)?.node.hosting.partition(topic.id, index) ?? null;
@@ -49,11 +45,7 @@ export async function compactedReplicas(cluster: SimCluster, history: History): 
         );
         const { start, end } = copy;
         if (rule !== null && history.isOwed(label, index))
-          keyed.judgeLog(
-            `${name} on node ${node}`,
-            { topic: label, partition: index, start, end, values },
-            (offset) => mayHaveRepaired && history.compacted.wasPassedOver(group, offset),
-          );
+          keyed.judgeLog(`${name} on node ${node}`, { topic: label, partition: index, start, end, values });
       }
       for (const one of copies)
         for (const other of copies) if (one !== other) compareCompacted(name, one, other, rule?.tombstonesGo === true);

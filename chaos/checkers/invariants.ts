@@ -9,7 +9,7 @@
  * ```
  * It is called some hundred times a virtual second for each node: nothing is looked at that has not changed.
  */
-import { groupId, METADATA_GROUP } from '../../raft/index.ts';
+import { groupId, includesVoter, isUpToDate, lastPosition, METADATA_GROUP, votersOf } from '../../raft/index.ts';
 import type { TermStart } from '../../raft/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
@@ -62,12 +62,22 @@ interface Seen {
   /** By the node's clock. */
   steppedAt: number;
   readonly isTwin: boolean;
+  /** Before the step that is running, which may have cut the entry that names it. */
+  votes: boolean;
 }
 
-function unseen(id: PartitionId | null, { durableEnd }: Replica, isTwin: boolean): Seen {
+/** A replica that was assigned again copies old entries that name it, but has no vote below its election floor. */
+function votesInQuorum({ core }: Replica): boolean {
+  const { config, electionFloor, log } = core;
+  if (config.policy !== 'quorum' || !includesVoter(votersOf(core) ?? [], config.self)) return false;
+  return electionFloor === null || isUpToDate(lastPosition(log), electionFloor);
+}
+
+function unseen(id: PartitionId | null, replica: Replica, isTwin: boolean): Seen {
+  const { durableEnd } = replica;
   const name = id === null ? 'metadata' : `${id.topic}-${id.index}`;
   const known = { highWatermark: 0, term: 0, led: false, proposed: 0, openedTerm: 0, end: -1, newestTerm: null };
-  return { ...known, steppedAt: -1, failed: false, durableEnd, name, isTwin };
+  return { ...known, steppedAt: -1, failed: false, durableEnd, name, isTwin, votes: votesInQuorum(replica) };
 }
 
 /** What the segments hold that end behind `start`, those included whose files compaction is just replacing. */
@@ -118,7 +128,7 @@ export class Invariants {
   readonly #times: ClusterTimes;
   readonly #stops = new OrderlyStops();
   /** Called when a follower is not given all of these offsets: its leader has compacted away what it had there. */
-  onHole: ((group: string, from: number, to: number) => void) | null = null;
+  onHole: ((group: string) => void) | null = null;
   /** Called when a leader deletes the beginning of its log, up to `start`; the segments from there on have `bytesLeft`. */
   onLogStart: ((id: PartitionId, start: number, bytesLeft: number) => void) | null = null;
   /** Called when metadata says of an election that it may have lost something of that partition of the topic of that name. */
@@ -319,9 +329,12 @@ export class Invariants {
     return seen;
   }
 
-  /** A follower may give up all of a compacted log while that lacks committed records, because it then counts for no election. */
-  #restartsCopy({ log, group, leads }: Replica, truncateTo: number | null): boolean {
-    if (truncateTo !== log.logStart || leads || !(log.settings.compact || log.goneEnd > 0)) return false;
+  /**
+   * A follower may give up all of a compacted log while that lacks committed records, because it then counts for no election.
+   * A voter of a quorum does count, however short its log is.
+   */
+  #restartsCopy({ log, group, leads }: Replica, { votes }: Seen, truncateTo: number | null): boolean {
+    if (truncateTo !== log.logStart || leads || votes || !(log.settings.compact || log.goneEnd > 0)) return false;
     return log.logEnd < (this.#committed.of(group)?.end ?? 0);
   }
 
@@ -329,7 +342,7 @@ export class Invariants {
     const { log, group } = replica;
     const persist = log.persist.bind(log);
     log.persist = (change, done) => {
-      if (this.#restartsCopy(replica, change.truncateTo)) seen.highWatermark = log.logStart;
+      if (this.#restartsCopy(replica, seen, change.truncateTo)) seen.highWatermark = log.logStart;
       // The same step may write it again, so that nothing is seen of it afterwards; a crash in between would show it.
       if (change.truncateTo !== null && change.truncateTo < seen.highWatermark && !this.#committed.isUnclean(replica))
         violated(
@@ -340,12 +353,12 @@ export class Invariants {
         this.onLogStart?.(id, change.logStart, bytesFrom(log, change.logStart));
       let end = change.reset?.end ?? Math.min(log.logEnd, change.truncateTo ?? log.logEnd);
       for (const { position, bytes } of change.append) {
-        if (position.base > end) this.onHole?.(group, end, position.base);
+        if (position.base > end) this.onHole?.(group);
         end = position.end;
         // A repair will bring its records.
         if (isHoleMark(bytes)) continue;
         if (log.settings.compact && readBatchHeader(bytes).recordCount < position.end - position.base)
-          this.onHole?.(group, position.base, position.end);
+          this.onHole?.(group);
         if (replica.leads) this.queues.onLeaderAppend(id.topic, id.index, position, log.integrity.holes);
         this.queues.onAppend(id.topic, id.index, position, bytes);
         this.queueStates?.onAppend(group, position, bytes);
@@ -360,6 +373,7 @@ export class Invariants {
     // A core changes only in its steps, and each notes when it was.
     if (core.now === seen.steppedAt && core.now !== now) return;
     seen.steppedAt = core.now;
+    seen.votes = votesInQuorum(replica);
     const { term, leads, durableEnd } = replica;
     const { name } = seen;
     if (seen.durableEnd !== durableEnd && !seen.failed) {

@@ -75,8 +75,8 @@ export class KeyedRecords {
     return this.#isOutdated(place, known, () => true);
   }
 
-  /** @param passedOver whether a replica never had what was at this offset, because its leader had it no more */
-  judgeLog(where: string, log: KeyedLog, passedOver: (offset: number) => boolean): void {
+  /** @param mayMissTombstones for a log that a client has read: a tombstone may have expired after its value was read */
+  judgeLog(where: string, log: KeyedLog, mayMissTombstones = false): void {
     const { topic, partition, start, end, values } = log;
     const place = this.#places.get(`${topic}/${partition}`);
     if (place === undefined) return;
@@ -89,7 +89,7 @@ export class KeyedRecords {
       if (known.offset < start || known.offset >= end || values.has(known.offset) || !known.isCommitted) continue;
       if (place.rule.keepsAll || !this.#isOutdated(place, known, ({ offset }) => values.has(offset)))
         violated('D10', `${where} lacks ${describe(known)} and has no later record with its key`);
-      if (known.isTombstone) this.#judgeTombstone(where, place, known, log, passedOver);
+      if (known.isTombstone) this.#judgeTombstone(where, place, known, log, mayMissTombstones);
     }
   }
 
@@ -156,7 +156,7 @@ export class KeyedRecords {
     place: KeyedPlace,
     tombstone: Known,
     { values }: KeyedLog,
-    passedOver: (offset: number) => boolean,
+    mayMissTombstones: boolean,
   ): void {
     const same = place.byKey.get(tombstone.key) ?? [];
     if (same.some(({ offset }) => offset > tombstone.offset && values.has(offset))) return;
@@ -164,7 +164,7 @@ export class KeyedRecords {
     const back = same.find(
       ({ offset, isTombstone }) => offset < tombstone.offset && !isTombstone && values.has(offset),
     );
-    if (back !== undefined && !passedOver(tombstone.offset))
+    if (back !== undefined && !mayMissTombstones)
       violated('D10', `${where} has ${describe(back)}, which ${describe(tombstone)} had deleted`);
   }
 }

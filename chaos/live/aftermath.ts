@@ -137,8 +137,7 @@ export function judgeReadBack(history: History, logs: readonly FinalLog[]): void
   const keyed = new KeyedRecords(history);
   for (const { topic, partition, start, values } of logs) {
     const log = { topic, partition, start, end: Number.POSITIVE_INFINITY, values };
-    // Which replica has passed over what only the simulation can see.
-    keyed.judgeLog(`${topic}-${partition}`, log, () => true);
+    keyed.judgeLog(`${topic}-${partition}`, log, true);
   }
 }
 

@@ -4,7 +4,7 @@
  * ```
  *  k=1 ── k=2 ── k=∅ (tombstone) ──▶ 1 and 2 may go; the tombstone too, when its retention has passed
  * ```
- * And what is known of their replicas: which offsets one of them never had, because its leader had compacted them away.
+ * And what is known of their replicas: whether one of them never had some offsets, because its leader had compacted them away.
  */
 
 export interface CompactionRule {
@@ -14,16 +14,10 @@ export interface CompactionRule {
   readonly keepsAll: boolean;
 }
 
-/** A half-open range of offsets. */
-interface Hole {
-  readonly from: number;
-  readonly to: number;
-}
-
 export class CompactedTopics {
   readonly #rules = new Map<string, CompactionRule>();
-  /** By group of the partition. */
-  readonly #holes = new Map<string, Hole[]>();
+  /** The groups of the partitions. */
+  readonly #withHoles = new Set<string>();
   /** Tombstones that were found to be gone, and nothing newer of their key in their place. */
   expired = 0;
 
@@ -36,20 +30,13 @@ export class CompactedTopics {
     return this.#rules.get(topic) ?? null;
   }
 
-  /** How many runs of offsets followers have passed over. */
+  /** In how many partitions followers have passed over offsets. */
   get holes(): number {
-    return this.#holes.size;
+    return this.#withHoles.size;
   }
 
-  /** A follower was not given all of these: what else was there, its leader did not have any more. */
-  noteHole(group: string, from: number, to: number): void {
-    const holes = this.#holes.get(group);
-    if (holes === undefined) this.#holes.set(group, [{ from, to }]);
-    else holes.push({ from, to });
-  }
-
-  /** Whether some replica has passed over this offset, and so keeps what that record would have outdated. */
-  wasPassedOver(group: string, offset: number): boolean {
-    return this.#holes.get(group)?.some(({ from, to }) => from <= offset && offset < to) === true;
+  /** A follower was not given some records, because its leader had compacted them away. */
+  noteHole(group: string): void {
+    this.#withHoles.add(group);
   }
 }

@@ -37,7 +37,7 @@ export class Stage extends BareStage<SimCluster> {
     super(new SimCluster(options));
     this.invariants = new Invariants(this.cluster).watch();
     this.invariants.onDeclaredLoss = (name, { topicId, index }) => this.history.declareLoss(name, topicId, index);
-    this.invariants.onHole = (group, from, to) => this.history.compacted.noteHole(group, from, to);
+    this.invariants.onHole = (group) => this.history.compacted.noteHole(group);
     this.invariants.onLogStart = ({ topic, topicId, index }, start, bytesLeft) => {
       const label = this.history.label(topic, topicId);
       this.history.noteLogStart(label, index, start);

@@ -34,6 +34,8 @@ export interface Piece extends OffsetRange {
 export interface PieceSource {
   /** Records up to here may have replaced some of those that were read. */
   readonly compactedEnd: Offset;
+  /** Its donors may have removed the tombstones below this offset. */
+  readonly goneEnd?: Offset;
   /** Its batches are of this log, and so are compacted like the rest. */
   readonly isOwn?: boolean;
   readonly donors?: readonly Donor[];
@@ -88,7 +90,7 @@ export async function donate(target: RepairedLog, request: CopyRequest): Promise
   const seen = log.set.hasGaps ? run.positions.at(-1) : run.positions[found.length - 1];
   if (seen === undefined) return { kind: 'missing', end: range.end };
   const compacted = { end: log.compactedEnd, term: termBefore(log.facts, log.compactedEnd) };
-  return { kind: 'batches', end: offset(Math.min(seen.end, range.end)), bytes, compacted };
+  return { kind: 'batches', end: offset(Math.min(seen.end, range.end)), bytes, compacted, goneEnd: log.goneEnd };
 }
 
 /** For a replica whose own segment has no list. */
@@ -106,6 +108,7 @@ async function tracesOf(
 /** Reads ranges from donors, and checks what they send. */
 export class Donations implements PieceSource {
   compactedEnd: Offset = offset(0);
+  goneEnd: Offset = offset(0);
   readonly donors: readonly Donor[];
   readonly #log: RepairedLog['log'];
   readonly #compactedEnds = new Map<Donor, Offset>();
@@ -163,6 +166,7 @@ export class Donations implements PieceSource {
     if ((this.#compactedEnds.get(donor) ?? compacted.end) !== compacted.end)
       throw new RepairAbandoned('the donor is compacting its log');
     this.#compactedEnds.set(donor, compacted.end);
+    this.goneEnd = offset(Math.max(this.goneEnd, response.goneEnd ?? compacted.end));
     const span = end - Math.min(request.base, pieces[0]?.base ?? end);
     if (records === span) return pieces;
     const { facts, set } = this.#log;

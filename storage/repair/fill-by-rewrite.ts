@@ -27,7 +27,7 @@ import { LastResort } from './last-resort.ts';
 import { RepairAbandoned } from './repaired-log.ts';
 import type { RepairedLog } from './repaired-log.ts';
 import { fileBytes, ownBatches, restoredFrom, rewriteSegment, stretchesOf, surveyWhole } from './segment-rewrite.ts';
-import type { NewPiece, OwnBatch, Stretch } from './segment-rewrite.ts';
+import type { NewPiece, OwnBatch, RewriteEffects, Stretch } from './segment-rewrite.ts';
 
 /** A hole that stays keeps its damaged bytes inside one batch. A repair that would keep more is abandoned. */
 const REMAINS_BYTES_MAX = 64 * 1024 * 1024;
@@ -52,6 +52,8 @@ export class RewritingFill {
   /** Good batches that end by here, or begin from here, are adjusted. */
   #dropsUntil = -Infinity;
   #addsFrom = Infinity;
+  /** The end of the last hole in which the donor lacks records. */
+  #droppedEnd = 0;
   #holes: readonly SegmentHole[] = [];
   #remainsBytes = 0;
   /** The last hole mark has only the intact batches of its own offsets. */
@@ -159,6 +161,7 @@ export class RewritingFill {
       }
       if (hole.kind !== 'mark' && bytes === hole.to - hole.from) continue;
       if (offsets < hole.end - hole.base) this.#dropsUntil = hole.base;
+      if (this.#dropsUntil === hole.base) this.#droppedEnd = hole.end;
       if (bytes > 0) this.#addsFrom = Math.min(this.#addsFrom, hole.end);
     }
   }
@@ -186,7 +189,25 @@ export class RewritingFill {
     return rewriteSegment(this.#target, files, segment, withoutOverlaps(this.#contents(segment)), () => ({
       compactedEnd: offset(Math.max(this.#donations.compactedEnd, this.#fallback?.compactedEnd ?? 0)),
       changedFrom: isChanged() ? offset(Math.max(segment.base, this.#holes[0]?.base ?? 0)) : null,
+      tombstones: this.#tombstonesAfter(segment),
     }));
+  }
+
+  /**
+   * A new copy of this log must learn which tombstones it may lack. The offset also promises that no outdated record is left below
+   * it (`Removals.cleanEnd`). So it rises only as far as the log has dropped what the donor has, and falls if records came back.
+   */
+  #tombstonesAfter(segment: Segment): NonNullable<RewriteEffects['tombstones']> {
+    if (segment.base > this.#segment.base) return {};
+    const theirs = Math.max(this.#donations.goneEnd ?? 0, this.#fallback?.goneEnd ?? 0);
+    const goneEnd = Math.min(theirs, this.#droppedEnd, segment.end);
+    const first = this.#holes.find(({ end }) => end === this.#addsFrom);
+    if (segment !== this.#segment || first === undefined || this.#effort === 'last-resort') return { goneEnd };
+    // A later hole may get its old batches back, without the tombstones.
+    const { segments } = this.#target.log.set;
+    const damaged = segments.findLast((each) => each.base > segment.base && each.holes.length > 0);
+    const mayLack = Math.max(damaged?.end ?? 0, this.#effort === 'whole' ? 0 : segment.end);
+    return { goneEnd, restoredFrom: Math.max(theirs, first.base, mayLack) };
   }
 
   async *#contents(segment: Segment): AsyncGenerator<NewPiece> {

@@ -6,7 +6,7 @@ import type { ReplicaLog } from '../replica-log.ts';
 import type { HoledLog, LogHoles } from './log-holes.ts';
 
 export interface RepairedLog {
-  readonly log: HoledLog & HostedLog & Pick<ReplicaLog, 'read' | 'check' | 'compactedEnd'>;
+  readonly log: HoledLog & HostedLog & Pick<ReplicaLog, 'read' | 'check' | 'compactedEnd' | 'goneEnd'>;
   readonly holes: LogHoles;
   readonly cleaner: LogCleaner;
   readonly environment: LogEnvironment;

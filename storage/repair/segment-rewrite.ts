@@ -15,6 +15,7 @@ import type { OffsetRange } from '../log-integrity.ts';
 import { openCleaned, saveCleanedList } from '../log/compaction/compaction.ts';
 import type { Compactable } from '../log/compaction/compaction.ts';
 import { removeRest, swapSegments } from '../log/compaction/segment-swap.ts';
+import type { Swap } from '../log/compaction/segment-swap.ts';
 import { checksum, CRC_AT, readBatchHeader } from '../segment/batch-header.ts';
 import { misnamed, misplaced, termBefore } from '../segment/batch-place.ts';
 import { DamageError } from '../segment/damage.ts';
@@ -58,6 +59,7 @@ export interface RewriteEffects {
   readonly compactedEnd: Offset;
   /** State that was derived from the old records is void from here on. Null: it holds. */
   readonly changedFrom: Offset | null;
+  readonly tombstones?: Pick<Swap, 'goneEnd' | 'restoredFrom'>;
 }
 
 /** Ascending; together they cover the file. */
@@ -176,7 +178,7 @@ async function replaceFile(
     throw error;
   }
   next.writtenAt = segment.writtenAt;
-  const { compactedEnd, changedFrom } = effects();
+  const { compactedEnd, changedFrom, tombstones } = effects();
   const isRecorded = (): boolean =>
     files.record().segments.some(({ base, bytes }) => base === segment.base && bytes === segment.bytes);
   const dropStates = (): void => (changedFrom === null ? undefined : target.dropStates(changedFrom));
@@ -184,6 +186,7 @@ async function replaceFile(
     group: [segment],
     cleaned: next,
     end: compactedEnd,
+    ...tombstones,
     mayStart: () => isRecorded() && !files.isCut() && !segment.removed && next.end === segment.end,
     before: dropStates,
     after: () => {

@@ -92,6 +92,8 @@ it('a follower keeps a tombstone for a voter that lags, and removes it afterward
     await cluster.until(() => replica(2).log.cleanEnd > 2, 60_000, 'a compaction');
     await cluster.run(3000);
     expect(await keysOf(2)).toContain('deleted');
+    const emptying = { hardState: null, truncateTo: 0, reset: null, openTerms: [], append: [], logStart: null };
+    expect(() => lagging.log.persist(emptying, () => undefined)).toThrow(/^R8: .*truncated to 0/);
     spy.mockRestore();
     await cluster.until(() => [1, 2, 3].every((node) => replica(node).log.goneEnd > 0), 60_000, 'its removal');
     expect(await keysOf(3)).not.toContain('deleted');

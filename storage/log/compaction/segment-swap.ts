@@ -41,7 +41,9 @@ export interface Swap {
   /** The new segment may lack records below this offset. */
   readonly end: Offset;
   /** The new segment may lack tombstones and markers below this offset. */
-  readonly goneEnd?: number;
+  readonly goneEnd?: number | undefined;
+  /** With the new segment, the log has all tombstones and markers from this offset on again. */
+  readonly restoredFrom?: number | undefined;
   /** Whether the new file still fits the log. Asked once, when all earlier work on the files is done. */
   readonly mayStart: () => boolean;
   /** Called before the first step and after the last, while reads wait. */
@@ -72,7 +74,8 @@ export async function swapSegments(log: SwappedLog, swap: Swap): Promise<boolean
 }
 
 /** A step that fails can be repeated. */
-function stepsOf(log: SwappedLog, { group, cleaned, end, goneEnd = 0, before, after }: Swap): Step[] {
+function stepsOf(log: SwappedLog, swap: Swap): Step[] {
+  const { group, cleaned, end, goneEnd = 0, restoredFrom = Infinity, before, after } = swap;
   const { set } = log;
   const { disk, files } = set.ports;
   return [
@@ -81,7 +84,7 @@ function stepsOf(log: SwappedLog, { group, cleaned, end, goneEnd = 0, before, af
       const move = { before: group.map((segment) => segment.summary()), after: cleaned.summary() };
       const record = log.record();
       const compactedEnd = offset(Math.max(record.compactedEnd, end));
-      const gone = { tombstonesGoneEnd: offset(Math.max(tombstonesGoneEnd(record), goneEnd)) };
+      const gone = { tombstonesGoneEnd: offset(Math.max(Math.min(tombstonesGoneEnd(record), restoredFrom), goneEnd)) };
       return log.store(
         { ...record, ...gone, segments: moved(record.segments, move), moving: [cleaned.base], compactedEnd },
         move,

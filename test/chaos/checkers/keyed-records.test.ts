@@ -4,8 +4,6 @@ import { KeyedRecords } from '../../../chaos/checkers/keyed-records.ts';
 import { History } from '../../../chaos/workload/index.ts';
 import type { PollSession } from '../../../chaos/workload/index.ts';
 
-const NOWHERE = (): boolean => false;
-
 /** `a=1` … at the offsets in this order, all acknowledged; `a=` is a tombstone, `a=?` one of which nobody has heard. */
 function historyOf(texts: string, rule: { tombstonesGo?: boolean; keepsAll?: boolean } = {}): History {
   const history = new History();
@@ -21,9 +19,9 @@ function historyOf(texts: string, rule: { tombstonesGo?: boolean; keepsAll?: boo
 }
 
 /** A log with what is at these offsets. */
-function judge(history: History, offsets: readonly number[], passedOver: (offset: number) => boolean = NOWHERE): void {
+function judge(history: History, offsets: readonly number[], mayMissTombstones = false): void {
   const values = new Map(offsets.map((offset) => [offset, `${offset}`]));
-  new KeyedRecords(history).judgeLog('k-0', { topic: 'k', partition: 0, start: 0, end: 9, values }, passedOver);
+  new KeyedRecords(history).judgeLog('k-0', { topic: 'k', partition: 0, start: 0, end: 9, values }, mayMissTombstones);
 }
 
 function sessionOf(history: History, from: number, offsets: readonly number[]): PollSession {
@@ -54,8 +52,7 @@ describe('a compacted log', () => {
     expect(() => judge(history, [1])).not.toThrow();
     expect(history.compacted.expired).toBe(1);
     expect(() => judge(history, [0, 1])).toThrow('D10: k-0 has 0 of a@0, which the tombstone 2 of a@2 had deleted');
-    // Its replica was not told of the tombstone.
-    expect(() => judge(history, [0, 1], (offset) => offset === 2)).not.toThrow();
+    expect(() => judge(history, [0, 1], true)).not.toThrow();
   });
 
   it('may have lost a key to a tombstone of which nobody knows whether it was written', () => {
