@@ -46,7 +46,7 @@ export interface NodeConfig extends NodePorts {
   /** Peer addresses of the cluster to join. Empty: the node may create a cluster with `voters`. */
   readonly join: readonly Endpoint[];
   readonly votersFixed: boolean;
-  /** What it must set before its cluster grows beyond one machine, or raises its feature level above the floor. */
+  /** What it must set before its cluster is founded, grows beyond one machine, or raises its feature level above the floor. */
   readonly missingSettings: readonly RequiredSetting[];
   /** These five repeat the settings for users of `flotilla/testing`; the node itself uses {@link NodePorts}. */
   readonly host: string;
@@ -317,7 +317,7 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
     kind: 'config',
     config: {
       ...founding,
-      missingSettings: missingSettings(founding),
+      missingSettings: missingSettings({ ...founding, security }),
       machine: node,
       rebuildOnDamage: settings['data.rebuild.on.damage'] === true,
       dataDirectory: text('data.dir') ?? '',

@@ -1,7 +1,7 @@
 /** Keeps a cluster of one machine from growing while its node lacks a setting that a cluster needs (docs/internals/node-settings.md). */
 import { includesVoter } from '../../raft/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
-import { CHOOSE_PEER_TLS, missingJoin, openPeerPort } from '../cluster/metadata/index.ts';
+import { CHOOSE_PEER_TLS, isClientPortSetting, missingJoin, openPeerPort } from '../cluster/metadata/index.ts';
 import { formatAddress } from '../platform/ports/index.ts';
 import type { Caller, PeerEvents } from '../replication/peer/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
@@ -25,7 +25,9 @@ function isAlone({ config, store }: ClusterNodeOptions, { knownBrokers, image }:
 function refusalOfCaller(node: GrowingNode, { machineKey, registered, endpoint }: Caller): string | null {
   const { config, store } = node.options;
   // A caller that knows this node's registration is a member. That is no proof, so it does not replace peer.tls.
-  const missing = config.missingSettings.filter((key) => key !== 'join' || registered === undefined);
+  const missing = config.missingSettings.filter(
+    (key) => !isClientPortSetting(key) && (key !== 'join' || registered === undefined),
+  );
   if (missing.length === 0 || (machineKey !== undefined && machineKey === config.workers?.key)) return null;
   if (store.identity.clusterId === null || store.identity.rescue !== undefined) return null;
   if (config.voters.some((voter) => voter.node !== config.machine)) return null;

@@ -4,7 +4,7 @@ import type { Millis, Voter } from '../../raft/index.ts';
 import type { Identity } from '../../storage/index.ts';
 import { Bootstrap } from '../cluster/metadata-log/index.ts';
 import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
-import { CHOOSE_PEER_TLS, openPeerPort } from '../cluster/metadata/index.ts';
+import { CHOOSE_PEER_TLS, exposedClientPort, isClientPortSetting, openPeerPort } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { isRegistered } from '../cluster/serving/index.ts';
 import { isLoopback } from '../config/index.ts';
@@ -28,6 +28,15 @@ export function longestDialPause({ peer, voters, join, node, machine }: NodeConf
   return mayHaveJoined && isLoopback(peer.advertised.host) ? LOCAL_RETRY : DEFAULT_PEER_TIMINGS.retryMax;
 }
 
+/** A single node may leave `peer.tls` unset, because it takes no peers then. */
+function foundingObstacles({ missingSettings, node, voters }: NodeConfig): readonly string[] {
+  const isPeerPortOpen = voters.length > 1 && missingSettings.includes('peer.tls');
+  return [
+    ...(isPeerPortOpen ? [`${openPeerPort(`node ${node}`)}: ${CHOOSE_PEER_TLS}`] : []),
+    ...missingSettings.filter(isClientPortSetting).map((key) => exposedClientPort(key, `node ${node}`)),
+  ];
+}
+
 export function makeBootstrap(node: FoundingNode, self: Voter): Bootstrap {
   const { config, ports, store, onEnd } = node.options;
   const stop = (): void => onEnd({ kind: 'claimed', ...present(claimRefusal(store.identity, config), 'a claim') });
@@ -45,9 +54,9 @@ export function makeBootstrap(node: FoundingNode, self: Voter): Bootstrap {
     image: () => node.image(),
     isRegistered: () => isRegistered(node.image(), self.node, node.options.incarnation),
     mayFound: () => {
-      if (!config.missingSettings.includes('peer.tls')) return true;
-      const message = `cannot found a cluster, because ${openPeerPort(`node ${self.node}`)}: ${CHOOSE_PEER_TLS}`;
-      onEnd({ kind: 'insecure', message });
+      const reasons = foundingObstacles(config);
+      if (reasons.length === 0) return true;
+      onEnd({ kind: 'insecure', message: `cannot found a cluster, because ${reasons.join('; and ')}` });
       return false;
     },
     onFound: (voters) => node.metadata?.replica.input({ kind: 'bootstrap', voters }),

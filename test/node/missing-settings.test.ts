@@ -1,13 +1,18 @@
-/** Clusters off loopback whose nodes lack `peer.tls` or `join`. */
+/** Clusters off loopback whose nodes lack `peer.tls`, `join`, or the protection of a client port. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { featureLevelText } from '../../src/cli/commands/cluster-upgrade.ts';
 import { nodeConfig, readSettings } from '../../src/config/index.ts';
+import { preloadProtocols } from '../../src/node/protocol-servers.ts';
 import { checkFeatureLevel } from '../../src/operations/index.ts';
 import { FLOOR_LEVEL } from '../../src/platform/feature-level/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
 
 const LOGINS = ['security.protocol=SASL_PLAINTEXT', 'bootstrap.user=admin', 'bootstrap.password=a-long-password'];
+const JOINING = 'host=a join=b:9192 peer.tls=off';
+const BEANSTALK = `${JOINING} security.protocol=SASL_PLAINTEXT protocols=beanstalk`;
+const CERTIFICATES = 'ssl.certificate.location=/node.pem ssl.ca.location=/ca.crt';
+const ENCRYPTED = `${JOINING} security.protocol=SASL_SSL ${CERTIFICATES}`;
 const AT_FLOOR = `feature.level.initial=${FLOOR_LEVEL}`;
 const RAISE = { kind: 'raise-feature-level', level: FLOOR_LEVEL + 1, validateOnly: false };
 
@@ -33,9 +38,9 @@ async function refusalsOfSecond(cluster) {
   return reasons.join();
 }
 
-async function expectBlocked(cluster, reason) {
+async function expectBlocked(cluster, reason, asked = 2) {
   await cluster.run(1000);
-  const { node } = cluster.node(2);
+  const { node } = cluster.node(asked);
   const { answer } = await cluster.wait(node.commands().submit(RAISE, 10_000));
   const status = new NodeView(node, () => true).status();
   for (const text of [answer.refusal.message, featureLevelText(status), checkFeatureLevel(status).fix])
@@ -56,6 +61,16 @@ it.each([
   ['host=a security.protocol=SASL_PLAINTEXT', ['peer.tls', 'join']],
   ['host=a security.protocol=SASL_PLAINTEXT peer.tls=off', ['join']],
   ['host=:: advertised.host=127.0.0.1 security.protocol=SASL_PLAINTEXT', ['peer.tls']],
+  [`${JOINING} protocols=beanstalk`, []],
+  [BEANSTALK, ['beanstalk.host']],
+  [`${BEANSTALK} beanstalk.host=a`, []],
+  [`${BEANSTALK} authorizer=true`, []],
+  [`${BEANSTALK} beanstalk.tls=mutual ${CERTIFICATES}`, []],
+  ['security.protocol=SASL_PLAINTEXT protocols=beanstalk', []],
+  [`security.protocol=SASL_SSL ${CERTIFICATES} protocols=all`, []],
+  [`${ENCRYPTED} protocols=amqp,rabbitmq-management,stomp,rocketmq`, ['admin.tls', 'amqp.tls', 'stomp.tls']],
+  [`${ENCRYPTED} protocols=amqp,rabbitmq-management admin.tls=false amqp.tls=true`, []],
+  [`${ENCRYPTED} protocols=stomp admin.tls=true stomp.host=127.0.0.1`, []],
 ])('%s lacks %j', (settings, missing) => {
   const flags = ['node.id=1', 'data.dir=/data', ...settings.split(' ')];
   expect(nodeConfig(readSettings({ file: null, environment: {}, flags })).config.missingSettings).toEqual(missing);
@@ -70,6 +85,23 @@ it('several voters with logins found no cluster without peer.tls', async () => {
   for (const node of [1, 2]) cluster.kill(node);
   for (const node of [1, 2]) cluster.configure(node, ['peer.tls=off']);
   await cluster.startAll();
+});
+
+it('a single node founds no cluster with an exposed client port, and an existing one stays at the floor', async () => {
+  const cluster = new SimCluster({ seed: 1, nodes: 1, requiresSettings: true, settings: [...LOGINS, AT_FLOOR] });
+  // On a first disk, the simulator skips the wait before a founding.
+  cluster.machine(1).wipe();
+  cluster.configure(1, ['protocols=beanstalk']);
+  await preloadProtocols(cluster.config(1).protocols);
+  cluster.launch(1);
+  await cluster.run(15_000);
+  expect(JSON.stringify(cluster.ends)).toContain('set beanstalk.host');
+  expect(cluster.isReady(1)).toBe(false);
+  await restart(cluster, 1, ['protocols=beanstalk', 'beanstalk.host=node1']);
+  await restart(cluster, 1, ['protocols=beanstalk']);
+  await expectBlocked(cluster, 'the beanstalk port of node 1 gives full access', 1);
+  await restart(cluster, 1, []);
+  await expectRaised(cluster);
 });
 
 it('a single node takes its first peer only with peer.tls and join, and may raise its level before', async () => {

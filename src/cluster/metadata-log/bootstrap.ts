@@ -38,7 +38,7 @@ export interface BootstrapOptions {
   readonly image: () => MetadataImage;
   /** The image has this run's registration, so it is not that of a log that is still being replayed. */
   readonly isRegistered: () => boolean;
-  /** Asked when several voters are all empty. False: this node takes no part in the founding. */
+  /** Asked when all voters are empty. False: this node takes no part in the founding. */
   readonly mayFound?: () => boolean;
   readonly onFound: (voters: readonly Voter[]) => void;
   /** This node has founded a cluster, but it is a member of `clusterId`. */
@@ -134,6 +134,7 @@ export class Bootstrap {
       return;
     }
     this.#open = false;
+    if (this.#options.store.empty && this.#options.mayFound?.() === false) return;
     this.#found([this.#options.self]);
   }
 

@@ -51,7 +51,13 @@ export {
 export type { ReportingNode } from './node-settings.ts';
 export { ACCESS_LEVELS } from './node-settings-types.ts';
 export type { AccessLevel, Guard, NodeSettings, PortAccess, ReportedSettings } from './node-settings-types.ts';
-export { CHOOSE_PEER_TLS, missingJoin, openPeerPort } from './required-settings.ts';
+export {
+  CHOOSE_PEER_TLS,
+  exposedClientPort,
+  isClientPortSetting,
+  missingJoin,
+  openPeerPort,
+} from './required-settings.ts';
 export type { RequiredSetting } from './required-settings.ts';
 export { findOpening, openingFix, sharedGuards, whyInsecure } from './insecure-nodes.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';

@@ -6,8 +6,16 @@
  */
 import { describeLevels, FLOOR_LEVEL, supportsLevel } from '../../../platform/feature-level/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
-import { CHOOSE_PEER_TLS, countMachines, machineOf, missingJoin, openPeerPort } from '../../metadata/index.ts';
-import type { MetadataImage, RequiredSetting } from '../../metadata/index.ts';
+import {
+  CHOOSE_PEER_TLS,
+  countMachines,
+  exposedClientPort,
+  isClientPortSetting,
+  machineOf,
+  missingJoin,
+  openPeerPort,
+} from '../../metadata/index.ts';
+import type { MetadataImage } from '../../metadata/index.ts';
 import type { Decision, DecisionContext, MemberVersion } from '../commands/decision.ts';
 import type { AdminEntry } from '../commands/entry.ts';
 import { done, refusal } from '../commands/refusal.ts';
@@ -44,26 +52,30 @@ export function decideRaiseFeatureLevel(
   return { records: [{ kind: 'feature-level-set', level }], answer: done(null) };
 }
 
-/** The missing settings that keep the level at the floor, each with its fix. A single machine needs none. */
+/** The missing settings that keep the level at the floor, each with its fix. A single machine needs only those of client ports. */
 export function settingBlockers(image: MetadataImage, members: readonly MemberVersion[]): readonly string[] {
-  if (countMachines(image) < 2) return [];
-  const lacking = (key: RequiredSetting): readonly number[] => [
+  const lacking = (key: string): readonly number[] => [
     ...new Set(
       members.flatMap(({ node, missingSettings }) =>
         missingSettings?.includes(key) === true ? machineOf(image, node) : [],
       ),
     ),
   ];
+  const named = (nodes: readonly number[]): string => `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
+  const exposed = [...new Set(members.flatMap(({ missingSettings = [] }) => missingSettings))]
+    .filter(isClientPortSetting)
+    .map((key) => exposedClientPort(key, named(lacking(key))));
+  if (countMachines(image) < 2) return exposed;
   const peersOf = (founder: number): readonly string[] =>
     [...image.brokers.values()]
       .filter(({ node }) => node !== founder && machineOf(image, node) === node)
       .slice(0, JOIN_ADDRESSES_SHOWN)
       .map(({ peer }) => formatAddress(peer));
   const open = lacking('peer.tls');
-  const nodes = `${open.length === 1 ? 'node' : 'nodes'} ${open.join(', ')}`;
   return [
-    ...(open.length === 0 ? [] : [`${openPeerPort(nodes)}: ${CHOOSE_PEER_TLS}, and restart one node at a time`]),
+    ...(open.length === 0 ? [] : [`${openPeerPort(named(open))}: ${CHOOSE_PEER_TLS}, and restart one node at a time`]),
     ...lacking('join').map((founder) => missingJoin(founder, peersOf(founder))),
+    ...exposed,
   ];
 }
 
