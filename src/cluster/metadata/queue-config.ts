@@ -70,19 +70,19 @@ function config(key: string, type: ConfigType, fallback: string, doc: string): C
   return { key, type, default: fallback, clusterKey: null, doc, dynamic: key !== QUEUE_MODE };
 }
 
-/** The configs that a group can override. */
+/** The configs that a subscription can override. A group can override all but the first. */
 export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
-  config(
-    'queue.concurrency',
-    { kind: 'integer', min: -1, max: INT32_MAX },
-    '-1',
-    'Maximum acquired messages over all partitions; -1 means unlimited.',
-  ),
   config(
     CONCURRENCY_PER_KEY,
     { kind: 'integer', min: -1, max: INT32_MAX },
     '-1',
     'Maximum acquired messages with the same key; -1 means unlimited. Needs a single partition.',
+  ),
+  config(
+    'queue.concurrency',
+    { kind: 'integer', min: -1, max: INT32_MAX },
+    '-1',
+    'Maximum acquired messages over all partitions; -1 means unlimited.',
   ),
   config(
     'queue.dead.letter',

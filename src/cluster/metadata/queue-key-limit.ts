@@ -17,7 +17,8 @@ export function invalidKeyLimit(
   if (queueMode(topic) === null)
     return `${CONCURRENCY_PER_KEY} needs a topic that was created with queue.mode=queue or queue.mode=subscriptions`;
   return partitions > 1
-    ? `${CONCURRENCY_PER_KEY} (maxConcurrencyPerKey) needs a single partition, so ${topic.name} cannot have both it and ${partitions} partitions: do without one of them`
+    ? `${CONCURRENCY_PER_KEY} (maxConcurrencyPerKey) needs a single partition, not ${partitions}: ` +
+        `leave the limit off ${topic.name}, or use a topic with one partition`
     : null;
 }
 
