@@ -113,6 +113,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   J17: 'within a minute after the faults, no parent waits without an unfinished child, and no child is left without its parent',
   J18: 'no parent waits past its deadline while its partition has a leader',
   J19: 'trees that have ended leave no wait, claim or held outcome on any replica',
+  J20: 'a listener that keeps up misses no event of its queue, and gets none twice',
   S1: 'replicas that apply the same commands have the same states and results',
   S2: 'a snapshot restores the state that was saved',
   S3: 'commands and queries are linearizable',

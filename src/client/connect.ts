@@ -34,6 +34,7 @@ export type { DeduplicateOptions, DeduplicationStore } from './api/deduplicate.t
 export { JobAbortedError } from './api/job-aborted-error.ts';
 export type { JobAbortKind } from './api/job-aborted-error.ts';
 export type * from './api/jobs/history-types.ts';
+export type * from './api/jobs/event-types.ts';
 export type * from './api/jobs/flow-types.ts';
 export type * from './api/jobs/queue-types.ts';
 export type * from './api/jobs/schedule-types.ts';

@@ -60,6 +60,7 @@ export const REQUESTS = {
   list: { groups: BOTH, kafka: generic('list', { max: 9 }), http: ['GET /jobs'] },
   children: { groups: QUEUE, kafka: generic('children', { ...DELAYED, from: 0, withResults: true }) },
   tree: { groups: QUEUE, kafka: generic('tree', DELAYED), http: [`GET /tree?${AT}`] },
+  events: { groups: BOTH, kafka: generic('events', { listener: 'listener-one', waitMs: 0 }) },
   findJobs: { groups: QUEUE, kafka: generic('findJobs', { jobIds: ['j'] }) },
   peek: {
     groups: BOTH,

@@ -8,6 +8,7 @@ import { connectNatively, failureOf, insist, orClientError } from '../native/cli
 import { checkRefusal, compose, createQueue, optionHeadersOf, track } from '../programs/index.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 import type { User } from '../user.ts';
+import { EventAudit } from './events.ts';
 
 const KEPT_ERRORS = 10;
 const AUDITS_PER_ROUND = 4;
@@ -26,11 +27,13 @@ interface History {
 
 class Jobs {
   readonly all: History[] = [];
+  readonly events: EventAudit;
   readonly #context: ScenarioContext;
   readonly #byMessage = new Map<TrackedMessage, History>();
 
   constructor(context: ScenarioContext) {
     this.#context = context;
+    this.events = new EventAudit(context);
   }
 
   of(message: TrackedMessage): History {
@@ -72,6 +75,7 @@ class Jobs {
     if (!health.mayBeUnsynced(job.since, ledger.now())) checked('J1');
     if (state === 'completed' && !job.reported.has(result))
       this.report(job, `has the result ${String(result)}, which no worker returned`);
+    if (job.id !== null) this.events.expect(job.id, 'end');
     const outcome = `${state} with ${String(result)}`;
     if ((job.outcome ??= outcome) !== outcome) this.report(job, `was ${job.outcome}, and is now ${outcome}`);
   }
@@ -100,7 +104,8 @@ async function handle(
     job.reported.add(text);
     return text;
   };
-  if (user.oneIn(4)) await message.progress(report('progress'));
+  const progress = user.oneIn(4) ? report('progress') : null;
+  if (progress !== null && (await message.progress(progress))) jobs.events.expect(message.id, progress);
   await user.pause(10);
   if (!context.isBusy() || user.oneIn(2)) {
     delivery.settle('ack');
@@ -113,6 +118,7 @@ async function handle(
     return undefined;
   settlement.committed();
   job.confirmed.set(message.attempts, error.message);
+  jobs.events.expect(message.id, error.message);
   return undefined;
 }
 
@@ -165,6 +171,7 @@ async function produce(context: ScenarioContext, user: User, jobs: Jobs, queue: 
     await user.pause(plan.everyMs);
   }
   await Promise.all(waits);
+  await jobs.events.finish();
 }
 
 /** Looks at jobs of every age, so that their reports have been through failovers, copies and rebuilds. */
@@ -195,6 +202,7 @@ export const jobResults: Scenario = {
     const deadLetters = ledger.queue(`${name}.dlq`);
     const queue = ledger.queue(name, { deliveryLimit: 3, deadLetter: [{ queue: deadLetters }] });
     const jobs = new Jobs(context);
+    await jobs.events.listen(name);
     for (const each of ['a', 'b'])
       context.spawn(each, (user) =>
         work(context, user, queue, (consumer, message) => handle(context, user, jobs, consumer, message)),

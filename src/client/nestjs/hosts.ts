@@ -1,5 +1,5 @@
-/** The base class of processors, which gives each of them access to its worker. */
-import type { QueueMessage, Worker } from '../connect.ts';
+/** The base classes of processors and event listeners, which give each of them access to its runner. */
+import type { QueueMessage, Runner, Worker } from '../connect.ts';
 
 /** The explorer sets this property. The symbol is registered, so the CommonJS and ES module builds agree on it. */
 export const RUNNER = Symbol.for('flotilla.nestjs.runner');
@@ -16,5 +16,17 @@ export abstract class WorkerHost<Data = unknown, Result = unknown> {
         `the worker of ${this.constructor.name} has not started; use it in onApplicationBootstrap or later`,
       );
     return worker;
+  }
+}
+
+export abstract class QueueEventsHost {
+  /** Available from `onApplicationBootstrap` on. */
+  get queueEvents(): Runner {
+    const runner = Reflect.get(this, RUNNER) as Runner | undefined;
+    if (runner === undefined)
+      throw new Error(
+        `the listener of ${this.constructor.name} has not started; use it in onApplicationBootstrap or later`,
+      );
+    return runner;
   }
 }

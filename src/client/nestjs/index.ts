@@ -1,6 +1,13 @@
 /** `flotilla/nestjs`: queues, processors and listeners as providers of a NestJS application. */
-export { InjectClient, InjectQueue, OnWorkerEvent, Processor } from './decorators.ts';
+export {
+  InjectClient,
+  InjectQueue,
+  OnQueueEvent,
+  OnWorkerEvent,
+  Processor,
+  QueueEventsListener,
+} from './decorators.ts';
 export { FlotillaModule } from './flotilla-module.ts';
-export { WorkerHost } from './hosts.ts';
+export { QueueEventsHost, WorkerHost } from './hosts.ts';
 export type * from './options.ts';
 export { getClientToken, getQueueToken } from './tokens.ts';

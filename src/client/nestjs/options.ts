@@ -1,6 +1,6 @@
 /** The public types of `flotilla/nestjs`: the options of its modules and decorators. */
 import type { FactoryProvider, ModuleMetadata, Scope, Type } from '@nestjs/common';
-import type { ConnectOptions, Duration, QueueOptions, WorkOptions } from '../connect.ts';
+import type { ConnectOptions, Duration, ListenOptions, QueueOptions, WorkOptions } from '../connect.ts';
 
 export interface RootOptions extends ConnectOptions {
   /** As for `connect`. */
@@ -46,5 +46,10 @@ export interface ProcessorTarget {
 
 export interface ProcessorOptions extends WorkOptions {
   /** How long a shutdown waits for running jobs before it aborts their signals. Default: 30 seconds. */
+  readonly stopTimeout?: Duration | undefined;
+}
+
+export interface QueueEventsOptions extends ListenOptions {
+  /** How long a shutdown waits for the method that is running. Default: 30 seconds. */
   readonly stopTimeout?: Duration | undefined;
 }

@@ -6,17 +6,19 @@ import { sourceName } from './queue-requests.ts';
 import type { QueueSource } from './queue-requests.ts';
 import { onQueueNode } from './queue-route.ts';
 
+/** A long poll passes its `waitMs`. */
 export function queueOperation<Output>(
   kafka: KafkaClient,
   operation: string,
   source: QueueSource,
   input: object,
   givesUp?: (error: ClientError) => boolean,
+  waitMs = 0,
 ): Promise<Output> {
   const [{ schema }, { topic, group = '' }] = [API_TABLE.queueOperation, source];
   const request = { topic, group, operation, input: Buffer.from(JSON.stringify(input)) };
   const send = async (node: number): Promise<Output> => {
-    const { errorCode, errorMessage, output } = await kafka.on(node, schema, request);
+    const { errorCode, errorMessage, output } = await kafka.on(node, schema, request, waitMs + kafka.requestTimeoutMs);
     refuseUnlessOk(
       errorCode,
       `${operation.replace(/(Step|Jobs|ByState)$/, '')} on ${sourceName(source)}`,
@@ -25,5 +27,5 @@ export function queueOperation<Output>(
     if (output === null) throw new ClientError('protocol', 'empty QueueOperation response');
     return JSON.parse(Buffer.from(output).toString()) as Output;
   };
-  return onQueueNode(kafka, topic, send, 0, givesUp);
+  return onQueueNode(kafka, topic, send, waitMs, givesUp);
 }

@@ -75,6 +75,7 @@ export const FeatureLevel = {
    * - Queues: the note `finished/purged`. Calls: `job-page`, `count-finished`, `purge-finished`, `change-jobs`, the `only` of
    *   `bulk-step`, and the `tag`, `origins` and `appendedBefore` of `browse`.
    * - The config `queue.concurrency.per.key`. In a queue's index: unordered keys, their flag, and the key lines at the end of a checkpoint.
+   * - Queue events: the notes `listener/*`, and the calls `events-*`.
    * - The cluster config `cluster.restored.from`.
    * - `tombstonesGoneEnd` in group records.
    * - The author of a schedule, the config `queue.growth.allow.reorder`, and `placedAmong` in a publish stream.

@@ -19,6 +19,7 @@ import { children, tree } from './children/index.ts';
 import { counts } from './counts.ts';
 import { duplicates, findJob, isDuplicate } from './deduplication.ts';
 import { deletion } from './delete.ts';
+import { events } from './events.ts';
 import { eraseHistory, eraseStep, history, replay } from './history/index.ts';
 import { jobs } from './jobs.ts';
 import { kick, kickStep } from './kick.ts';
@@ -54,6 +55,7 @@ export const OPERATIONS = {
   jobs,
   children,
   tree,
+  events,
   listSchedules,
   setSchedule,
   deleteSchedule,

@@ -21,6 +21,8 @@ import { guarded } from '../background-task.ts';
 import type { BackgroundTask, TaskHost } from '../background-task.ts';
 import { onlyIdHeaders } from './dedupe-sender.ts';
 import type { DedupeSender } from './dedupe-sender.ts';
+import { listen } from './event-listener.ts';
+import type { ListenOptions, QueueEvent } from './event-types.ts';
 import type { Holder, Settle } from './held-message.ts';
 import type { FinishedMessage, HistoryOptions, Replayed, ReplayOptions } from './history-types.ts';
 import { readHistory, replayHistory } from './history.ts';
@@ -60,7 +62,7 @@ import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
 import type { ScheduleTarget } from './schedules.ts';
 import { sendBulk } from './send-bulk.ts';
 import { SingleJobs } from './single-jobs.ts';
-import type { ErrorListener, Handler, Sent } from '../topics/topic-types.ts';
+import type { ErrorListener, Handler, Runner, Sent } from '../topics/topic-types.ts';
 import type { FindTracer } from './tracing.ts';
 import type { UnreadMessages } from './unread-messages.ts';
 import type { JobWorker } from './worker-types.ts';
@@ -218,6 +220,10 @@ class SourceHandle implements Receiver {
       findTracer: this.context.findTracer,
     };
     return this.context.start(() => new QueueWorker(this.context, plan));
+  }
+
+  listen(handler: (event: QueueEvent) => unknown, options: ListenOptions = {}): Promise<Runner> {
+    return listen(this.context, this.#source, handler, options);
   }
 
   async receive(options: ReceiveOptions = {}): Promise<QueueMessage[]> {

@@ -1,5 +1,6 @@
 /** The public types of `flotilla/client` for queues, subscriptions and workers. */
 import type { Parenting } from './child-types.ts';
+import type { Listenable } from './event-types.ts';
 import type { HistoryCalls } from './history-types.ts';
 import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
 import type { FlowOptions, Pausable, RetryOptions } from './flow-types.ts';
@@ -228,7 +229,8 @@ export interface BulkMessage<Data = unknown> {
   readonly options?: SendOptions | undefined;
 }
 
-export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls, Pausable, Results<Data, Result> {
+export interface Receiver<Data = unknown, Result = unknown>
+  extends HistoryCalls, Listenable<Result>, Pausable, Results<Data, Result> {
   readonly name: string;
   /** Runs the default export of a module in worker threads, one for each running job. The `timeout` ends the thread. */
   work(module: URL, options?: WorkOptions): Worker<Data, Result>;

@@ -38,6 +38,7 @@ import type { EndedPage, JobQuery, JobStatus } from './job-status.ts';
 import type { SealableLeader } from './seal.ts';
 import type { DeliveryMemory } from './delivery-memory.ts';
 import type { GrowableLeader } from './growth.ts';
+import type { SubscriptionEvents } from './events-api.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';
 import type { ReportIndex } from './report-index.ts';
@@ -165,6 +166,7 @@ export interface Subscription {
   readonly bulk: BulkSteps;
   /** Child jobs. Only a queue has any. */
   readonly waits: Waits;
+  readonly events: SubscriptionEvents;
   /** Delivers nothing for this long. Not replicated. */
   pause(durationMs: number): void;
 

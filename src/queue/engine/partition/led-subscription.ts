@@ -44,6 +44,7 @@ import type { DeliveryMemory, Reservation } from './delivery-memory.ts';
 import { DeliveryPipeline } from './delivery-pipeline.ts';
 import type { Loaded } from './delivery-pipeline.ts';
 import { HeldMessages, MESSAGE_HEAP_BYTES } from './held-messages.ts';
+import { LedEvents } from './led-events.ts';
 import { LedWaits } from './led-waits.ts';
 import { PREFETCH_RANGES } from './message-reader.ts';
 import type { Found, MessageReader } from './message-reader.ts';
@@ -116,6 +117,7 @@ export class LedSubscription implements Subscription {
   readonly prepared: PreparedSettlements;
   readonly bulk: BulkRuns;
   readonly waits: LedWaits;
+  readonly events: LedEvents;
   readonly #host: SubscriptionHost;
   readonly #consumers = new Map<string, { readonly state: MachineConsumer; readonly options: ConsumerOptions }>();
   /** Holders, by {@link prefixOf}. */
@@ -141,6 +143,7 @@ export class LedSubscription implements Subscription {
   constructor(host: SubscriptionHost, stored: StoredSubscription, policy: SubscriptionPolicy) {
     this.#host = host;
     this.stored = stored;
+    this.events = new LedEvents(this, host);
     this.#announcements = new Announcements(host.clock, () => this.#wakeWatchers());
     this.bulk = new BulkRuns({ leader: host, subscription: this, change: (action) => this.#change(action) });
     this.#pipeline = new DeliveryPipeline({
@@ -609,6 +612,7 @@ export class LedSubscription implements Subscription {
     this.#pipeline.close();
     this.#reportReader.close();
     this.waits.close();
+    this.events.close();
     this.stored.state.onReady = null;
     this.stored.state.onKeyed = null;
     this.#machine = this.#newMachine(SubscriptionState.inMemory(), this.policy);

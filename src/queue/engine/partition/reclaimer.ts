@@ -155,6 +155,11 @@ export class Reclaimer {
     return Math.min(applied, stable, partition.forwardPin ?? Infinity, undecided);
   }
 
+  /** Listeners have yet to read the records from here on. An erasure does not wait for them. */
+  #listenedFrom(): number {
+    return this.#leader.subscriptions().reduce((from, { events }) => Math.min(from, events.neededFrom()), Infinity);
+  }
+
   /** While the producer state waits at a hole that nobody fills, the index tells whether a transaction is open. */
   #stableAtHole(): number {
     const leader = this.#leader;
@@ -172,7 +177,7 @@ export class Reclaimer {
     const target = partition.replica.log.retentionTarget(clock.wallNow(), partition.highWatermark);
     this.#leader.dropUndecidable(target ?? 0);
     let end = Math.min(this.#holds.limit(partition, target ?? 0), this.#guard(() => this.#limit()) ?? 0);
-    if (end <= partition.logStart) return;
+    if (Math.min(end, this.#listenedFrom()) <= partition.logStart) return;
     this.#leader.useFloor();
     for (const subscription of this.#leader.subscriptions()) {
       await deadLetterDelayed(this.#leader, subscription, end);
@@ -186,7 +191,7 @@ export class Reclaimer {
     const { log } = partition.replica;
     while (dedupe !== null && log.sizeBytes > 2 * dedupe.bytes() && (await this.#guard(() => dedupe.repeat(end))));
     await this.#guard(() => {
-      end = Math.min(end, dedupe?.neededFrom() ?? end);
+      end = Math.min(end, dedupe?.neededFrom() ?? end, this.#listenedFrom());
       // What is left is being forwarded.
       for (const { stored } of this.#leader.subscriptions()) end = Math.min(end, stored.state.from(0)?.location ?? end);
       return this.#advance(end);
@@ -213,7 +218,7 @@ export class Reclaimer {
     if (erasedEnd > log.logStart && erasedEnd <= this.#limit())
       return this.#eraseStep(stored, retainers, erasedEnd)?.then(this.#leader.history.onEraseStep) ?? null;
     const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
-    const limit = Math.min(this.#limit(), ...held);
+    const limit = Math.min(this.#limit(), this.#listenedFrom(), ...held);
     const { holeEnd } = this.#leader.partition.producers;
     // Publishes are refused until this hole is gone, so its segment would never fill.
     if (

@@ -3,6 +3,7 @@ import { keptCopy } from '../../../../storage/batch/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import type { StoredSubscription } from './partition-state.ts';
+import { repeatedReports } from './record-events.ts';
 import type { StoredReport } from './report-index.ts';
 import { reportKey } from './report-record.ts';
 import type { Report } from './report-record.ts';
@@ -35,7 +36,7 @@ export function reportRetainer(leader: PartitionLeader, stored: StoredSubscripti
       const current = index.find(reportKey(last, slot));
       return current?.location === location ? [{ ...current, data }] : [];
     });
-    return reports.length > 0 && leader.append([{ kind: 'reports', id, reports }]);
+    return reports.length > 0 && leader.append(repeatedReports(id, reports));
   }
 
   return {

@@ -1,0 +1,134 @@
+/**
+ * The listeners of a subscription at its leader: serves their reads, and keeps the log that they have yet to read.
+ *
+ * Each listener has a note, so a new leader knows whom to wait for. Their cursors are not replicated.
+ */
+import { millis } from '../../../../raft/index.ts';
+import type { Clock } from '../../../../storage/index.ts';
+import { EVENT_LIMITS } from '../../../message/index.ts';
+import type { EventCursor, EventPage } from '../../../message/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import type { DeliveryMemory } from './delivery-memory.ts';
+import { cursorAt, readEventPage } from './event-page.ts';
+import type { SubscriptionEvents } from './events-api.ts';
+import type { StoredSubscription } from './partition-state.ts';
+
+const LISTENER_NOTE = 'listener/';
+const PRESENT = Uint8Array.of(1);
+
+export interface EventsHost {
+  readonly partition: Partition;
+  readonly stored: StoredSubscription;
+  readonly closed: boolean;
+  putNote(key: string, value: Uint8Array | null): void;
+  commit(): Promise<boolean>;
+}
+
+interface Listener {
+  /** It has read the log below this offset. */
+  offset: number;
+  seenAt: number;
+  wake: (() => void) | null;
+}
+
+export class LedEvents implements SubscriptionEvents {
+  readonly #host: EventsHost;
+  readonly #clock: Clock;
+  readonly #memory: DeliveryMemory;
+  readonly #listeners = new Map<string, Listener>();
+  /** No listener holds the log below `floor`. It moves to `next`, the high watermark at `since`, one hold time later. */
+  #bound = { floor: 0, next: 0, since: -Infinity };
+
+  constructor(host: EventsHost, { clock, memory }: { readonly clock: Clock; readonly memory: DeliveryMemory }) {
+    this.#host = host;
+    this.#clock = clock;
+    this.#memory = memory;
+    for (const key of host.stored.notes.keys())
+      if (key.startsWith(LISTENER_NOTE))
+        this.#listeners.set(key.slice(LISTENER_NOTE.length), { offset: 0, seenAt: clock.now(), wake: null });
+  }
+
+  /** The log start must not pass this offset. It also forgets the listeners that have gone. */
+  neededFrom(): number {
+    if (this.#listeners.size === 0) return Infinity;
+    const now = this.#clock.now();
+    this.#expire(now);
+    this.#moveBound(now);
+    let lowest = Infinity;
+    for (const { offset } of this.#listeners.values()) lowest = Math.min(lowest, offset);
+    return Math.max(lowest, this.#bound.floor);
+  }
+
+  async start(name: string): Promise<EventPage | 'too-many' | null> {
+    const host = this.#host;
+    if (!this.#register(name, host.partition.highWatermark)) return 'too-many';
+    // A new leader's high watermark may be behind what was committed.
+    if (!(await host.commit())) return null;
+    return { gap: null, events: [], cursor: cursorAt(host, host.partition.highWatermark) };
+  }
+
+  async read(name: string, cursor: EventCursor, bytesMax: number): Promise<EventPage | 'too-many' | null> {
+    const { partition, stored } = this.#host;
+    if (!this.#register(name, cursor[0])) return 'too-many';
+    const page = await this.#memory.readLog(
+      (logBytesMax) => {
+        const source = { partition, stored, wallNow: this.#clock.wallNow() };
+        return readEventPage(source, cursor, logBytesMax, Math.min(bytesMax, logBytesMax));
+      },
+      (read) => read?.bytes ?? 0,
+    );
+    return page === null || this.#host.closed ? null : { gap: page.gap, events: page.events, cursor: page.cursor };
+  }
+
+  wait(name: string, offset: number, waitMs: number): Promise<void> {
+    const { partition } = this.#host;
+    const listener = this.#listeners.get(name);
+    listener?.wake?.();
+    if (listener === undefined || this.#host.closed || partition.highWatermark > offset) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        partition.unwatch(check);
+        listener.wake = null;
+        resolve();
+      };
+      const check = (): void => (partition.highWatermark > offset ? wake() : undefined);
+      const timer = this.#clock.setTimer(millis(waitMs), wake);
+      partition.watch(check);
+      listener.wake = wake;
+    });
+  }
+
+  close(): void {
+    for (const { wake } of this.#listeners.values()) wake?.();
+  }
+
+  #register(name: string, offset: number): boolean {
+    const [listeners, seenAt] = [this.#listeners, this.#clock.now()];
+    this.#moveBound(seenAt);
+    const known = listeners.get(name);
+    if (known !== undefined) {
+      Object.assign(known, { offset, seenAt });
+      return true;
+    }
+    if (listeners.size >= EVENT_LIMITS.listeners) this.#expire(seenAt);
+    if (listeners.size >= EVENT_LIMITS.listeners) return false;
+    listeners.set(name, { offset, seenAt, wake: null });
+    this.#host.putNote(LISTENER_NOTE + name, PRESENT);
+    return true;
+  }
+
+  #moveBound(now: number): void {
+    if (now - this.#bound.since >= EVENT_LIMITS.holdMs)
+      this.#bound = { floor: this.#bound.next, next: this.#host.partition.highWatermark, since: now };
+  }
+
+  #expire(now: number): void {
+    for (const [name, { seenAt, wake }] of this.#listeners) {
+      if (now - seenAt < EVENT_LIMITS.holdMs) continue;
+      wake?.();
+      this.#listeners.delete(name);
+      this.#host.putNote(LISTENER_NOTE + name, null);
+    }
+  }
+}
