@@ -27,11 +27,23 @@ function replaceReads(rig: PartitionRig, replace) {
 it.each([
   ['value', batch(0, ['a', 'x']), 2],
   ['key', batch(0, ['a', 'b'], {}, { key: Buffer.from('k') }), 2],
-  ['header', batch(0, ['a', 'b'], {}, { headers: [{ key: 'h', value: null }] }), 2],
   ['time and codec', batch(0, ['a', 'b'], { compression: 'gzip' }, { timestamp: WALL + 5000 }), 0],
 ])('with another %s', async (_difference, second, base) => {
   const rig = await new PartitionRig().lead();
   expect(await send(rig, [batch(0, ['a', 'b']), Buffer.from(second), Buffer.from(second)])).toEqual([0, base, base]);
+});
+
+it.each([
+  ['', 'app', 0],
+  ['app', 'app app', 0],
+  ['app', '', 1],
+  ['app', 'other', 1],
+  ['app', 'other app', 1],
+])('with the headers [%s], then [%s]', async (first, second, base) => {
+  const rig = await new PartitionRig().lead();
+  const headersOf = (keys: string) => keys.split(' ').flatMap((key) => (key === '' ? [] : { key, value: null }));
+  const [one, other] = [first, second].map((keys) => batch(0, ['a'], {}, { headers: headersOf(keys) }));
+  expect(await send(rig, [one, other])).toEqual([0, base]);
 });
 
 it('gives a new leader and a snapshot the same state, in which both batches can be retried', async () => {

@@ -3,7 +3,8 @@
  *
  * After a lost response, kafkajs takes its sequence back and may retry on another partition. Its next records for this one then
  * look like a retry. Only keys, values and headers count, because kafkajs stamps and compresses each attempt anew. A record that
- * the log has lost or removed counts as equal.
+ * the log has lost or removed counts as equal. So does one that only adds headers, because sarama runs its interceptors again for
+ * a retry.
  */
 import { byteCount, offset } from '../../../raft/index.ts';
 import {
@@ -70,9 +71,30 @@ function* differs(stored: Buffer, sent: Buffer): Steps<boolean> {
   let hasOther = false;
   const isWhole = yield* walkRawRecords(storedBytes, storedHeader.recordCount, (record) => {
     const own = storedBytes.subarray(contentStart(storedBytes, record), record.to);
-    hasOther ||= Buffer.compare(own, sentBytes.subarray(starts[record.offsetDelta], ends[record.offsetDelta])) !== 0;
+    hasOther ||= !mayRepeat(own, sentBytes.subarray(starts[record.offsetDelta], ends[record.offsetDelta]));
   });
   return isWhole && hasOther;
+}
+
+/** Whether `sent` has the key and value of `stored`, and begins with its headers. Both start at the offset delta. */
+function mayRepeat(stored: Uint8Array, sent: Uint8Array): boolean {
+  const [own, other] = [divide(stored), divide(sent)];
+  return (
+    Buffer.compare(own.body, other.body) === 0 &&
+    Buffer.compare(own.headers, other.headers.subarray(0, own.headers.length)) === 0
+  );
+}
+
+/** Divides a record's content at its header count. */
+function divide(content: Uint8Array): { readonly body: Uint8Array; readonly headers: Uint8Array } {
+  const cursor = new VarintCursor(content, 0, content.length);
+  cursor.varint();
+  // The key and the value. A size of -1 means null.
+  cursor.skip(Math.max(0, cursor.varint()));
+  cursor.skip(Math.max(0, cursor.varint()));
+  const body = content.subarray(0, cursor.position);
+  cursor.varint();
+  return { body, headers: content.subarray(cursor.position) };
 }
 
 /** The position after the record's length, attributes and timestamp. */
