@@ -289,7 +289,8 @@ export class Producer {
         0,
         delivered,
       );
-    this.#placement.send(`${topic} ${known.id}`, count, (placedAmong, done) => {
+    // A restored topic has its former id, but may have fewer partitions.
+    this.#placement.send(`${topic} ${known.id} ${this.#client.moves}`, count, (placedAmong, done) => {
       const settled: Delivered = (result) => {
         if (result instanceof StaleCount) return done(result.count);
         done(null);

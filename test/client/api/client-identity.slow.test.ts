@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { deduplicate } from '../../../src/client/api/deduplicate.ts';
-import { MOVE_AFTER_MS, openClient, passwordLogin } from '../../../src/client/index.ts';
+import { AdminClient, MOVE_AFTER_MS, openClient, passwordLogin } from '../../../src/client/index.ts';
 import { Backup } from '../../rigs/restore-rig.ts';
 
 const ANY = { movesToAnyCluster: true };
@@ -244,6 +244,27 @@ it('waits for a whole restore, also of a restore, and follows neither a part of 
   await second.restore({ cluster });
   expect(await cluster.wait(client.produce('t', 'after'))).toMatchObject({ offset: 1 });
   expect(moves().length).toBe(1);
+});
+
+it('places keys among the partitions of a restored topic, which has fewer, although its sends never pause', async () => {
+  const cluster = await started();
+  const { client, kafka } = application(cluster);
+  await cluster.wait(client.createTopic('t', { partitions: 1 }));
+  const backup = await Backup.of({ cluster });
+  await cluster.wait(new AdminClient(kafka).createPartitions('t', 4));
+  await cluster.run(500);
+  await cluster.wait(kafka.refresh(['t']));
+  const sendAll = () => Promise.allSettled([...'abcdef'].map((key) => client.produce('t', 'x', { key })));
+  await cluster.wait(sendAll());
+  cluster.kill(1);
+  void sendAll();
+  await replace(cluster);
+  await backup.restore({ cluster });
+  for (let round = 0; round < 10; round += 1) {
+    void sendAll();
+    await cluster.run(3000);
+  }
+  expect(await cluster.wait(sendAll())).toMatchObject(Array(6).fill({ value: { partition: 0 } }));
 });
 
 it('gives each message the id of its topic, so that deduplicate handles those of a recreated one', async () => {
