@@ -5,7 +5,10 @@
  * have been stored or refused. The refused and the waiting ones are then placed by the new count, in the order of their sends.
  */
 
-/** Sends a message to its key's partition among `count`. It calls `done` once: with the topic's count if `count` was refused. */
+/**
+ * Sends a message to its key's partition among `count`, and calls `done`: with the topic's count if `count` was refused. A message that
+ * is held for disk space calls it early, and again with its outcome.
+ */
 export type PlaceByKey = (count: number, done: (newCount: number | null) => void) => void;
 
 interface Send {
@@ -27,8 +30,11 @@ export class KeyPlacement {
 
   /** @param count the partitions that the sender knows of */
   send(topicId: string, count: number, place: PlaceByKey): void {
+    this.#add(topicId, count, { number: (this.#sends += 1), place });
+  }
+
+  #add(topicId: string, count: number, send: Send): void {
     const line = this.#lines.get(topicId) ?? { count, highestCount: count, unsettled: 0, waiting: [] };
-    const send = { number: (this.#sends += 1), place };
     this.#lines.set(topicId, line);
     line.highestCount = Math.max(line.highestCount, count);
     if (line.highestCount > line.count) return void line.waiting.push(send);
@@ -37,7 +43,10 @@ export class KeyPlacement {
   }
 
   #place(topicId: string, line: Line, send: Send): void {
+    let isSettled = false;
     send.place(line.count, (newCount) => {
+      if (isSettled) return newCount === null ? undefined : this.#add(topicId, newCount, send);
+      isSettled = true;
       if (newCount !== null) {
         line.highestCount = Math.max(line.highestCount, newCount);
         line.waiting.push(send);

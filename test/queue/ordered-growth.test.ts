@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { AdminClient, Producer } from '../../src/client/index.ts';
 import { configAboveLevel } from '../../src/cluster/metadata/index.ts';
 import { partitionOfKey } from '../../src/kafka-wire/index.ts';
+import { KeyPlacement } from '../../src/message/index.ts';
 import { withClient } from '../rigs/job-rig.ts';
 
 const ALLOW = 'queue.growth.allow.reorder';
@@ -60,6 +61,35 @@ it("places a running sender's keys by the new count, in order, and leaves a chos
     expect(await run(send(moved, 'x', 0))).toMatchObject({ partition: 0 });
     expect((await run(queue.counts())).ready).toBe(keys.length + 2);
   }));
+
+it('refuses growth while a full disk holds back messages that the queue has not seen', () =>
+  withAdmin({}, async ({ cluster, client, run, grow }) => {
+    const queue = await run(client.queue('q', { orderBy: 'key' }));
+    const { disk } = cluster.machine(1);
+    const { capacityBytes } = disk;
+    disk.capacityBytes = disk.usedBytes() + (48 << 20);
+    await cluster.run(3000);
+    const unconfirmed = { heldBytes: 0, onHolding: () => undefined, onDropped: () => expect.unreachable('dropped') };
+    const message = { key: Buffer.from('a'), value: Buffer.from('held'), unconfirmed };
+    await run(cluster.node(1).node.queues.publisher.publish('q', message, null));
+    await expect(grow('q')).rejects.toThrow(/q is ordered.*disk space/);
+    disk.capacityBytes = capacityBytes;
+    await cluster.run(5000);
+    expect((await run(queue.counts())).ready).toBe(1);
+  }));
+
+it('counts a message with two results once, and places it again if the second has a new count', () => {
+  const [placement, calls] = [new KeyPlacement(), []];
+  const send = (name, count) => placement.send('t', count, (among, done) => calls.push({ name, among, done }));
+  send('held', 1);
+  send('slow', 1);
+  calls[0].done(null);
+  send('next', 4);
+  calls[0].done(4);
+  expect(calls.length).toBe(2);
+  calls[1].done(4);
+  expect(calls.slice(2).map(({ name, among }) => `${name} ${among}`)).toEqual(['held 4', 'slow 4', 'next 4']);
+});
 
 it.each(['send', 'commit', 'publish'])('stores no %s by the old count that races with the growth', (path) =>
   withAdmin({ nodes: 3 }, async ({ cluster, client, run, admin }) => {

@@ -7,6 +7,7 @@ import { millis } from '../../../raft/index.ts';
 import type { CommandPort, CreatePartitions, ItemResult, Outcome } from '../../cluster/controller/index.ts';
 import { ALLOW_REORDER, orderOf } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { refusesSends } from '../../partition/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
 import type { QueueEngine, QueueLeader } from '../engine/index.ts';
 import type { AdminContext } from './idempotent-command.ts';
@@ -21,6 +22,7 @@ const SUBMIT_MS = 5000;
 /** Outlasts the check of the slowest leader and the command. It runs out only if the submitting node or the controller fails. */
 const PAUSE_MS = 15_000;
 const NOT_CURRENT = queueError('unavailable', 'the queue index is behind the log');
+const NO_SPACE = queueError('full', 'a node is short of disk space, so sends may be held back');
 
 interface CheckRequest {
   readonly attempt: string;
@@ -115,6 +117,7 @@ export class GrowthCheck {
   }
 
   async #serveCheck(leader: QueueLeader, request: CheckRequest): Promise<Result> {
+    if (refusesSends(leader.partition)) return NO_SPACE;
     let result: Result = NOT_CURRENT;
     await leader.until(() => {
       if (leader.closed || !leader.isCurrent) return false;
