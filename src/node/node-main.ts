@@ -238,7 +238,7 @@ async function openHttp(
 async function watchVoters({ node, ready }: RunningNode, { voters: configured, node: self }: NodeConfig, log: LogSink) {
   const isReached = (voter: NodeId): boolean => voter === self || node.transport.status(voter)?.connected === true;
   const timer = setInterval(() => {
-    if (node.metadataLeader === null) tellWaiting(configured, isReached, log);
+    if (node.metadataLeader === null) tellWaiting(configured, isReached, log, node.transport.joinRefusal);
   }, WAITING_TOLD_MS);
   await ready;
   clearInterval(timer);

@@ -12,7 +12,10 @@ export function tellWaiting(
   configured: readonly VoterAddress[],
   isReached: (node: NodeId) => boolean,
   sink: LogSink,
+  joinRefusal: string | null = null,
 ): void {
+  if (joinRefusal !== null)
+    return sink.log('warn', 'no controller yet: the cluster has refused this node', { reason: joinRefusal });
   if (configured.length === 0)
     return sink.log('warn', 'no controller yet: check the addresses in the join setting', {
       next: IF_MAJORITY_IS_LOST,

@@ -35,6 +35,7 @@ async function refusalsOfSecond(cluster) {
   };
   await cluster.run(3000);
   expect([cluster.isReady(2), cluster.node(2).store.identity.clusterId]).toEqual([false, null]);
+  expect(cluster.node(2).node.transport.joinRefusal).toContain('the cluster cannot grow yet');
   return reasons.join();
 }
 
@@ -124,6 +125,7 @@ it('a single node takes its first peer only with peer.tls and join, and may rais
   expect(await refusalsOfSecond(cluster)).toContain('add join=node2:9192');
   await restart(cluster, 1, ['join=node2:9192', 'peer.tls=off']);
   await cluster.until(() => cluster.isReady(2), 20_000, 'node 2 ready');
+  expect(cluster.node(2).node.transport.joinRefusal).toBeNull();
 });
 
 it('a grown cluster goes on without them and takes a replacement, but stays at the floor', async () => {

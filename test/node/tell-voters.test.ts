@@ -19,6 +19,10 @@ it('a node without a controller names the voters that it does not reach', () => 
   ]);
 });
 
+it('a node that the cluster has refused repeats the reason, and suggests no rescue', () => {
+  expect(told((sink) => tellWaiting([], () => false, sink, 'add join'))).toEqual([{ reason: 'add join' }]);
+});
+
 it('other voters than the cluster’s are told, in whatever order they stand', () => {
   const voters = [3, 1, 2].map((id) => ({ node: nodeId(id), directory: directoryId(`d${id}`) }));
   expect(told((sink) => tellOtherVoters(configured, voters, sink))).toEqual([]);

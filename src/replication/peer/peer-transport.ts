@@ -158,6 +158,8 @@ export interface PeerTransport {
   start(): Promise<void>;
   /** The port that the listener is bound to, the configured one before `start`. */
   readonly port: number;
+  /** Why a peer that takes no new nodes has refused this one. Null once any peer has accepted it. */
+  readonly joinRefusal: string | null;
   /**
    * The peers to connect to; self is ignored, and one that is not among them is connected to as long as it is connected
    * to us. Voters come from the configuration, others from registrations; called again when addresses change.

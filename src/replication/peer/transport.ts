@@ -85,6 +85,7 @@ class Transport implements PeerTransport {
   #featureLevel: number = FeatureLevel.Base;
   #listener: Listener | null = null;
   #state: 'new' | 'started' | 'stopped' = 'new';
+  #joinRefusal: string | null = null;
   #tickedAt = 0;
   #lastProbeId = FIRST_PROBE_ID;
 
@@ -122,6 +123,10 @@ class Transport implements PeerTransport {
 
   get featureLevel(): number {
     return this.#featureLevel;
+  }
+
+  get joinRefusal(): string | null {
+    return this.#joinRefusal;
   }
 
   get port(): number {
@@ -399,7 +404,9 @@ class Transport implements PeerTransport {
     return this.#introductions.refusalOf(hello, this.#advertised(), this.#wanted.get(hello.sender.node));
   }
 
-  #onReply({ sender, refusal }: HelloReply): void {
+  #onReply({ sender, refusal, detail }: HelloReply): void {
+    if (refusal === 'no-peers') this.#joinRefusal = detail;
+    else if (refusal === null) this.#joinRefusal = null;
     const isSameId = sender.clusterId === this.#self.clusterId;
     // All embedded logs have one cluster id, so it introduces nobody.
     if (this.#context.isNew()) this.#introductions.onReached(isSameId ? { ...sender, clusterId: null } : sender);
