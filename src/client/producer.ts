@@ -469,7 +469,7 @@ export class Producer {
       return this.#onError(queue, batch, new ClientError('protocol', 'the response omits this partition'));
     if (answer.errorCode === 0) {
       queue.acknowledgedAt = this.#client.ports.clock.now();
-      queue.pace.onAcknowledged(batch.records.length, batch.sentAt, queue.acknowledgedAt);
+      queue.pace.onAcknowledged(batch.records.length, batch.leader, batch.sentAt, queue.acknowledgedAt);
       return queue.settle(batch, { baseOffset: answer.baseOffset });
     }
     if (answer.errorCode === DUPLICATE) return queue.settle(batch, { baseOffset: null });

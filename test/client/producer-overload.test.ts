@@ -81,3 +81,15 @@ it('sends each record once with a timeout of 0, however slow the node is', async
   expect(new Set(await results())).toEqual(new Set(['acknowledged']));
   expect(cluster.values(0)).toHaveLength(50);
 });
+
+it.each([
+  [100, 200],
+  [100, 350],
+  [1200, 4000],
+])('acknowledges everything on a link of %i ms with a timeout of %i ms', async (latencyMs, timeoutMs) => {
+  const { cluster, offer, results } = await rig(timeoutMs);
+  cluster.produceMs = () => latencyMs;
+  await offer(3, latencyMs * 1.1);
+  await offer(200, 0);
+  expect(new Set(await results())).toEqual(new Set(['acknowledged']));
+});
