@@ -28,7 +28,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   ...OTHER_SCENARIOS,
   ...JOB_SCENARIOS,
   transfers,
-  // No seed draws it: the other scenarios could not create their queues beside it.
+  // It runs alone: the other scenarios could not create their queues beside it.
   leaks,
 };
 export const SCENARIO_NAMES = Object.keys(SCENARIOS);

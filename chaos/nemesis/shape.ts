@@ -231,6 +231,11 @@ function drawLeaderRacks(random: Random): readonly number[] {
   return oneOf<readonly number[]>(random, [], [], [1], [2, 3]);
 }
 
+/** The scenario replaces all others, so a shape that fixes anything does not draw it. */
+function runsLeaks(random: Random, { profile, shape = {} }: ShapeOptions): boolean {
+  return profile === 'adapters' && Object.keys(shape).length === 0 && random.below(10) === 0;
+}
+
 export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const options = asked.profile === 'basic' ? withBasicDefaults(asked) : asked;
   const { profile = 'default', shape = {}, milliseconds } = options;
@@ -260,6 +265,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const adapters = hasAdapters
     ? {
         ...drawAdapters(random.fork('adapters'), onlyJobs),
+        ...(upgradeAt === null && runsLeaks(random.fork('runs leaks'), options) && { scenarios: ['leaks'] }),
         ...(shape.storms && { rebuild: false }),
         ...fixedAdapters,
       }
