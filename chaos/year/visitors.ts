@@ -69,7 +69,7 @@ const transaction: Visitor = async (site, user, name) => {
     site.expiries.expect(`the aborted transaction of ${name} in ${topic}`, LIFETIMES.abortedTransaction, () =>
       site
         .replicas(topic)
-        .some(({ producers }) => producers.state.aborted.entries.some((each) => each.producerId === producerId)),
+        .some(({ producers }) => [...producers.state.aborted.entries].some((each) => each.producerId === producerId)),
     );
   site.expiries.expect(`the producer state of ${name}`, LIFETIMES.producer, isKnown);
   site.expiries.expect(`the transactional id ${name}`, LIFETIMES.transactionalId, () => site.hasTransactionalId(name));

@@ -41,7 +41,7 @@ export function makeHosting(
       .all()
       .map(({ id, producers }) => ({ topic: id.topic, size: producers.state.aborted.entries.length })),
   );
-  parts.memory.report('aborts', abortMemory.usage);
+  parts.memory.report('aborts', abortMemory);
   return new Hosting({
     self: config.node,
     incarnation,

@@ -455,7 +455,7 @@ export class Partition {
     return await this.replica.log.compact(
       wallNow,
       end,
-      state.aborted.entries,
+      [...state.aborted.entries],
       pass,
       this.keepsTombstones(),
       expiredEnd,

@@ -218,7 +218,7 @@ it('charges the other kinds about what stays in the heap', async () => {
 });
 
 // On a node, the batches that it caches would count too.
-it('charges producers and aborted transactions about what stays in the heap', () => {
+it('charges producers and aborted transactions about what stays in memory', () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
   const heap = () => (collect(), process.memoryUsage().heapUsed);
@@ -233,8 +233,13 @@ it('charges producers and aborted transactions about what stays in the heap', ()
     write({ producerId: Math.floor(index / 5), baseSequence: index % 5 });
   const withProducers = heap();
   expectAbout('producers', state.size * STATE_KINDS.producers.costs.producer, withProducers - empty);
-  for (let index = 0; index < 100_000; index += 1)
-    state.aborted.add({ producerId: 1, firstOffset: end++, markerOffset: end++, lastStableOffset: end });
-  const abortBytes = heap() - withProducers;
+  const buffers = () => (collect(), collect(), process.memoryUsage().arrayBuffers);
+  const before = buffers();
+  for (let index = 0; index < 200_000; index += 1) {
+    const [firstOffset, markerOffset] = [end, (end += 100 + (index % 500))];
+    state.aborted.add({ producerId: index % 1000, firstOffset, markerOffset, lastStableOffset: end + 1 });
+  }
+  expect(heap() - withProducers).toBeLessThan(1 << 20);
+  const abortBytes = buffers() - before;
   expectAbout('aborts', state.aborted.entries.length * STATE_KINDS.aborts.costs.abort, abortBytes);
 });

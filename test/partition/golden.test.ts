@@ -188,7 +188,7 @@ describe('rows of appends', () => {
       })),
     ).toEqual(scenario.state.producers);
     expect(
-      state.aborted.entries.map(({ markerOffset: lastOffset, ...aborted }) => ({ ...aborted, lastOffset })),
+      [...state.aborted.entries].map(({ markerOffset: lastOffset, ...aborted }) => ({ ...aborted, lastOffset })),
     ).toEqual(scenario.state.abortedTransactions ?? []);
   });
 });

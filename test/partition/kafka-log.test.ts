@@ -76,7 +76,7 @@ it('gives Kafka’s snapshots of producers and its transaction index', () => {
   const index = (kafkaDumps.get(`${DIRECTORY}00000000000000000000.txnindex`) ?? []).map((line) => fieldsOf(line));
   expect(index).toHaveLength(2);
   expect(
-    state.aborted.entries.map(({ producerId, firstOffset, markerOffset, lastStableOffset }) =>
+    [...state.aborted.entries].map(({ producerId, firstOffset, markerOffset, lastStableOffset }) =>
       [producerId, firstOffset, markerOffset, lastStableOffset].map(String),
     ),
   ).toEqual(

@@ -194,7 +194,7 @@ describe('readers of committed transactions', () => {
           if (entry !== null) state.apply(entry, 0);
         });
         const { entries } = state.aborted;
-        const dumb = entries
+        const dumb = [...entries]
           .filter(({ firstOffset, markerOffset }) => firstOffset < from + length && markerOffset >= from)
           .toSorted((a: AbortedEntry, b: AbortedEntry) => a.firstOffset - b.firstOffset);
         expect(overlapping(entries, from, from + length)).toEqual(dumb);

@@ -85,7 +85,7 @@ async function seen({ rig, log }: Opened): Promise<Seen> {
     const entry = producerEntryOf(bytes);
     if (entry !== null) state.apply(entry, 0);
   }
-  const aborted = state.aborted.entries;
+  const aborted = [...state.aborted.entries];
   const values = new Map<string, string | null>();
   const batches: string[] = [];
   for (const { bytes } of all) {

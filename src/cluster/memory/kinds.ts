@@ -63,15 +63,16 @@ export const STATE_KINDS = {
   },
   transactions: {
     label: 'transactional ids',
-    share: 0.05,
+    share: 0.08,
     costs: { transactionalId: 750, recordByte: 2 },
     remedy: 'reuse transactional ids, lower transactional.id.expiration.ms',
   },
   aborts: {
     label: 'aborted transactions',
-    share: 0.03,
-    // In each replica that the transaction wrote to.
-    costs: { abort: 80 },
+    share: 0.25,
+    isOffHeap: true,
+    // In each replica that the transaction wrote to. One partition may have fewer, because it saves them all at once, as JSON.
+    costs: { abort: 12, abortInOnePartition: 32 },
     remedy: 'fix the producers that keep aborting, shorten the retention of their topics',
   },
   deduplication: {

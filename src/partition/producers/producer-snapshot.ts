@@ -9,6 +9,7 @@
  *  with "ended": [transaction …]    if markers are not committed yet
  *  [[id, epoch, batches] …]         before transactions: nothing was open, nothing aborted
  * ```
+ * A partition can have more aborted transactions than fit in the heap, so that array is written and read in pieces.
  */
 import { assert, offset as toOffset } from '../../../raft/index.ts';
 import type { AbortedEntry } from '../transactions/aborted-index.ts';
@@ -17,6 +18,9 @@ import type { Ended } from '../transactions/open-transactions.ts';
 import type { Producer, ProducerBatch } from './producer.ts';
 
 const VERSION = 2;
+const ABORTED_KEY = '"aborted":[';
+const PIECE_ENTRIES = 1000;
+const PIECE_BYTES = 64 << 10;
 
 type FirstRow = readonly [id: number, producerEpoch: number, batches: readonly Omit<ProducerBatch, 'transactional'>[]];
 type Row = readonly [
@@ -45,7 +49,7 @@ export interface SavedProducer extends Producer {
 export interface ProducerSnapshot {
   /** From the producer that wrote longest ago to the newest. */
   readonly producers: ReadonlyMap<number, SavedProducer>;
-  readonly aborted: readonly AbortedEntry[];
+  readonly aborted: Iterable<AbortedEntry>;
   readonly forwards?: readonly ForwardMark[];
   readonly ended?: readonly Ended[];
 }
@@ -58,16 +62,48 @@ export function encodeProducers({ producers, aborted, forwards = [], ended = [] 
       const row = [id, producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end] as const;
       return producer.isSequenceUnknown === true ? [...row, true] : row;
     }),
-    aborted,
+    aborted: [],
     ...(forwards.length === 0 ? {} : { forwards }),
     ...(ended.length > 0 && { ended }),
   };
-  return Buffer.from(JSON.stringify(saved));
+  const rest = Buffer.from(JSON.stringify(saved));
+  const { start } = abortedRange(rest);
+  return Buffer.concat([rest.subarray(0, start), ...encodeAborted(aborted), rest.subarray(start)]);
+}
+
+/** Where the elements of `aborted` are. They hold only numbers, so the first bracket ends them. Empty if there is no such array. */
+function abortedRange(json: Buffer): { readonly start: number; readonly end: number } {
+  const key = json.indexOf(ABORTED_KEY);
+  return key < 0 ? { start: 0, end: 0 } : { start: key + ABORTED_KEY.length, end: json.indexOf(']', key) };
+}
+
+function encodeAborted(entries: Iterable<AbortedEntry>): readonly Buffer[] {
+  const pieces: Buffer[] = [];
+  const piece: AbortedEntry[] = [];
+  const flush = (): void => {
+    pieces.push(Buffer.from((pieces.length > 0 ? ',' : '') + JSON.stringify(piece.splice(0)).slice(1, -1)));
+  };
+  for (const entry of entries) if (piece.push(entry) === PIECE_ENTRIES) flush();
+  if (piece.length > 0) flush();
+  return pieces;
+}
+
+function* decodeAborted(elements: Buffer): Iterable<AbortedEntry> {
+  for (let start = 0; start < elements.length;) {
+    const comma = elements.indexOf(',{', start + PIECE_BYTES);
+    const end = comma < 0 ? elements.length : comma;
+    yield* JSON.parse(`[${elements.toString('latin1', start, end)}]`) as readonly AbortedEntry[];
+    start = end + 1;
+  }
 }
 
 /** Reads both forms; the store checks that bytes are those that were saved. */
 export function decodeProducers(bytes: Uint8Array): ProducerSnapshot {
-  const saved = JSON.parse(Buffer.from(bytes).toString()) as Saved | readonly FirstRow[];
+  const json = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const range = abortedRange(json);
+  const saved = JSON.parse(json.toString('utf8', 0, range.start) + json.toString('utf8', range.end)) as
+    | Saved
+    | readonly FirstRow[];
   if (isFirst(saved)) return { producers: new Map(saved.map(fromFirst)), aborted: [] };
   assert(saved.version === VERSION, () => `saved producer state of version ${saved.version}`);
   const producers = saved.producers.map(
@@ -89,7 +125,7 @@ export function decodeProducers(bytes: Uint8Array): ProducerSnapshot {
   );
   return {
     producers: new Map(producers),
-    aborted: saved.aborted,
+    aborted: range.end > range.start ? decodeAborted(json.subarray(range.start, range.end)) : saved.aborted,
     forwards: saved.forwards ?? [],
     ...(saved.ended && { ended: saved.ended }),
   };

@@ -264,7 +264,7 @@ it('leaves the groups offline that would exhaust the heap, and loads them after 
 });
 
 it('refuses a producer that keeps aborting, and serves one that commits', async () => {
-  limitTo('aborts', 50 * STATE_KINDS.aborts.costs.abort);
+  limitTo('aborts', 50 * STATE_KINDS.aborts.costs.abortInOnePartition);
   const { cluster, usage } = await open({ nodes: 1 });
   const [leak, app] = ['leak', 'app'].map((id) => new TransactionalClient(cluster, id, id, 2));
   async function transact(client, commits) {

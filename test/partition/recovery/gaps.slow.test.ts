@@ -254,7 +254,7 @@ it('keeps an abort that the leader has compacted away, when its own replay has w
     await cluster.run(1000);
     flip(stage, cluster.record('t', 0).replicas[1], 't', y);
     await cluster.until(() => producers.covers, 30_000, 'the replay');
-    expect(producers.state.aborted.entries).toMatchObject([{ firstOffset: 0, markerOffset: 1 }]);
+    expect([...producers.state.aborted.entries]).toMatchObject([{ firstOffset: 0, markerOffset: 1 }]);
   }));
 
 it.each(['stop', 'crash'])('knows the outcome of a lost marker after a %s', (ending) =>
