@@ -82,8 +82,9 @@ it('sends each record once with a timeout of 0, however slow the node is', async
   expect(cluster.values(0)).toHaveLength(50);
 });
 
+// A burst takes two round trips, because only five batches are in flight.
 it.each([
-  [100, 200],
+  [100, 250],
   [100, 350],
   [1200, 4000],
 ])('acknowledges everything on a link of %i ms with a timeout of %i ms', async (latencyMs, timeoutMs) => {
