@@ -231,6 +231,9 @@ function drawLeaderRacks(random: Random): readonly number[] {
   return oneOf<readonly number[]>(random, [], [], [1], [2, 3]);
 }
 
+/** The ending with a full disk creates queues, which nodes at their memory limit refuse. */
+const LEAKS = { scenarios: ['leaks'], fullDisk: false };
+
 /** The scenario replaces all others, so a shape that fixes anything does not draw it. */
 function runsLeaks(random: Random, { profile, shape = {} }: ShapeOptions): boolean {
   return profile === 'adapters' && Object.keys(shape).length === 0 && random.below(10) === 0;
@@ -265,7 +268,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const adapters = hasAdapters
     ? {
         ...drawAdapters(random.fork('adapters'), onlyJobs),
-        ...(upgradeAt === null && runsLeaks(random.fork('runs leaks'), options) && { scenarios: ['leaks'] }),
+        ...(upgradeAt === null && runsLeaks(random.fork('runs leaks'), options) && LEAKS),
         ...(shape.storms && { rebuild: false }),
         ...fixedAdapters,
       }
