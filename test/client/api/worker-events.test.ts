@@ -38,7 +38,7 @@ it('reports how each job ends, whichever call ends it', async () => {
     retries: (job) => job.retry({ error: new Error('e') }),
     rejects: (job) => job.reject(new Error('f')),
     buries: (job) => job.bury({ error: 'g' }),
-    postpones: (job) => (isPostponed ? 'h' : job.postpone((isPostponed = true) && 100)),
+    postpones: (job) => (isPostponed ? 'h' : ((isPostponed = true), job.postpone(100))),
     hangs: () => new Promise(() => {}),
   };
   await sendAll(Object.keys(handlers));
