@@ -28,6 +28,11 @@ export interface LagOptions {
   readonly seconds?: boolean | 'all';
   /** For each response of a partition leader. */
   readonly timeoutMs?: number;
+  /**
+   * Also lists the other partitions of the group's topics, unless they are known to be empty. Their lag is null:
+   * the group may have started at their end, or may not read them at all.
+   */
+  readonly others?: boolean;
 }
 
 type Backlog = PartitionOffset & { readonly end: number };
@@ -134,10 +139,7 @@ async function backlogAges(
   return ages;
 }
 
-/**
- * The lag of every partition that is assigned, has a commit or is beyond the group's stored count, sorted by topic and partition.
- * The other partitions of these topics are listed unless they are known to be empty.
- */
+/** The lag of every partition that is assigned, has a commit or is beyond the group's stored count, sorted by topic and partition. */
 export async function groupLag(
   client: KafkaClient,
   { group, members, protocolType }: Pick<GroupDescription, 'group' | 'members'> & { readonly protocolType?: string },
@@ -173,7 +175,7 @@ export async function groupLag(
   for (const [topic, count] of storedCounts(commits))
     for (const { index } of topics.get(topic)?.partitions.slice(count) ?? []) update(topic, index, {});
   const tracked = new Set(rows.values());
-  for (const topic of isShare ? [] : topicsOf([...tracked]))
+  for (const topic of isShare || options.others !== true ? [] : topicsOf([...tracked]))
     for (const { index } of topics.get(topic)?.partitions ?? []) update(topic, index, {});
   const all = [...rows.values()];
   const [starts, ends] = await Promise.all([
@@ -186,7 +188,7 @@ export async function groupLag(
     const end = resultOrNull(ends, row)?.offset;
     if (start === undefined || end === undefined) continue;
     row.end = end;
-    if (isShare && row.lag === null) continue;
+    if (isShare ? row.lag === null : !tracked.has(row) && start < end) continue;
     const offset = Math.max(start, row.offset ?? start);
     row.lag ??= Math.max(0, end - offset);
     if (offset < end && row.lag > 0) backlogs.push({ topic: row.topic, partition: row.partition, offset, end });

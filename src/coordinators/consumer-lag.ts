@@ -1,6 +1,7 @@
 /**
  * Lag of the groups that this node coordinates: high watermark minus committed offset, per group and topic.
- * A partition without a commit counts from its log start.
+ * A commit before the log start counts from there. Partitions without a commit are summed separately, because the
+ * group may have started at their end, or may not read them.
  *
  * Both offsets come from local in-sync replicas, or else from one ListOffsets request per leader.
  */
@@ -23,6 +24,8 @@ export interface TopicLag {
   readonly topic: string;
   readonly sum: number;
   readonly max: number;
+  /** Offsets in the partitions without a commit. Null if one of them is unknown. */
+  readonly uncommitted: number | null;
 }
 
 export interface LagReport {
@@ -65,10 +68,10 @@ export class ConsumerLag {
 
   async #measure(hosting: Hosting): Promise<LagReport> {
     const commits = await this.#commits();
-    const partly = commits.filter(({ topic, offsets }) => offsets.size < topic.partitions.length);
+    const topics = new Set(commits.map(({ topic }) => topic));
     const [starts, ends] = await Promise.all([
-      this.#offsets('logStart', new Set(partly.map(({ topic }) => topic)), hosting),
-      this.#offsets('highWatermark', new Set(commits.map(({ topic }) => topic)), hosting),
+      this.#offsets('logStart', topics, hosting),
+      this.#offsets('highWatermark', topics, hosting),
     ]);
     const entries = commits
       .flatMap((each) => lagOf(each, starts, ends) ?? [])
@@ -138,16 +141,19 @@ export class ConsumerLag {
 }
 
 function lagOf({ group, topic, offsets }: Commits, starts: Ends, ends: Ends): TopicLag | null {
-  const known = ends.get(topic.name);
-  let [sum, max] = [0, 0];
+  let [sum, max, uncommitted] = [0, 0, 0];
   for (const partition of topic.partitions.keys()) {
-    const offset = offsets.get(partition) ?? starts.get(topic.name)?.[partition];
-    const highWatermark = known?.[partition];
-    if (offset === undefined || highWatermark === undefined) return null;
+    const offset = offsets.get(partition);
+    const [start, highWatermark] = [starts.get(topic.name)?.[partition], ends.get(topic.name)?.[partition]];
+    if (start === undefined || highWatermark === undefined) {
+      if (offset !== undefined) return null;
+      uncommitted = Number.NaN;
+      continue;
+    }
     // kafkajs commits only after a record, so it never passes a gap at the end.
-    const end = endBeforeGaps(topic, partition, highWatermark);
-    sum += Math.max(0, end - offset);
-    max = Math.max(max, end - offset);
+    const lag = Math.max(0, endBeforeGaps(topic, partition, highWatermark) - Math.max(start, offset ?? start));
+    if (offset === undefined) uncommitted += lag;
+    else [sum, max] = [sum + lag, Math.max(max, lag)];
   }
-  return { group, topic: topic.name, sum, max };
+  return { group, topic: topic.name, sum, max, uncommitted: Number.isNaN(uncommitted) ? null : uncommitted };
 }

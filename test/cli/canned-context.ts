@@ -8,6 +8,7 @@ import type { CliContext } from '../../src/cli/context.ts';
 import { CliError, EXIT } from '../../src/cli/exit-code.ts';
 import type { Format } from '../../src/cli/output.ts';
 import type { ClientPorts } from '../../src/client/index.ts';
+import type { SaslLogin } from '../../src/client/sasl.ts';
 import { sleep } from '../../src/platform/ports/index.ts';
 
 export interface Canned {
@@ -29,6 +30,7 @@ export interface CannedOptions {
   readonly delays?: Readonly<Record<string, number>>;
   readonly api?: AskAdmin;
   readonly ports?: ClientPorts;
+  readonly sasl?: SaslLogin;
   readonly bootstrap?: readonly string[];
   /** Default: the addresses of the views. */
   readonly adminAddresses?: readonly string[];
@@ -44,6 +46,7 @@ export function cannedContext(options: CannedOptions): Canned {
   const ports = options.ports ?? new World({ seed: 'cli' }).machine('client').ports();
   const access = new ClusterAccess({
     ports,
+    sasl: options.sasl,
     bootstrap: options.bootstrap ?? ['nobody:9092'],
     adminAddresses: options.adminAddresses ?? Object.keys(options.views),
     timeoutMs: options.timeoutMs ?? 1000,

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { explainQueue } from '../../src/cli/commands/explain.ts';
 import { showTree } from '../../src/cli/commands/queue-tree.ts';
+import { listQueues } from '../../src/cli/commands/queue.ts';
 import { checkQueues } from '../../src/operations/index.ts';
 import { startWait } from '../rigs/children-rig.ts';
 import { serveApi } from '../rigs/http-api-rig.ts';
@@ -35,6 +36,7 @@ it('shows each level with its counts, and names a buried child with its parent',
     expect(text).toMatch(new RegExp(`${failed.id} +parents:0:0 +failed +rejected +Error: no`));
   }
   expect(await printed(showTree, buried.id)).toContain('parent: parents:0:0');
+  expect(await printed(listQueues)).toMatch(/WAITING\nparents .* 1\n/);
 
   const context = { access: { kafka }, attempt: (request) => request, note: () => undefined };
   expect(await run(checkQueues(context, { stuckAfter: 60, observe: 1 }))).toMatchObject([

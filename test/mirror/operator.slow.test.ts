@@ -8,7 +8,7 @@ import {
   setMirror,
   switchMirror,
 } from '../../src/cli/commands/mirror.ts';
-import { describeTopic } from '../../src/cli/commands/topic.ts';
+import { deleteTopic, describeTopic } from '../../src/cli/commands/topic.ts';
 import { trimTopic } from '../../src/cli/commands/topic-trim.ts';
 import { EXIT } from '../../src/cli/exit-code.ts';
 import { ImportAdmin } from '../../src/client/index.ts';
@@ -71,6 +71,15 @@ it('creates, pauses, promotes and deletes a mirror from the command line', async
   await run(deleteMirror, 'm', {});
   await rig.target.write('t', ['d']);
   expect(await rig.target.read('t')).toEqual(['0:a', '1:b', '2:c', '3:d']);
+});
+
+it('warns that a deleted topic is copied again', async () => {
+  const rig = await start();
+  await rig.create();
+  await rig.caughtUp();
+  const note = vi.fn();
+  await commands(rig)((context) => deleteTopic({ ...context, note }, 't'));
+  expect(note.mock.calls).toEqual([[expect.stringContaining('mirror m copies t again')]]);
 });
 
 it.each([

@@ -1,6 +1,6 @@
 /** `flotilla group list | describe | delete`: consumer groups, who is in them, how far they are. */
 import { ClientError, groupLag } from '../../client/index.ts';
-import type { GroupDescription } from '../../client/index.ts';
+import type { GroupDescription, PartitionLag } from '../../client/index.ts';
 import { describeCommitsAhead } from '../../operations/index.ts';
 import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
@@ -31,6 +31,15 @@ export async function requireGroup(context: CliContext, group: string): Promise<
   }
 }
 
+function noteUnknownLag(context: CliContext, lags: readonly PartitionLag[]): void {
+  const unavailable = lags.filter(({ end }) => end === null).length;
+  if (unavailable > 0)
+    context.note(`flotilla: the lag of ${counted(unavailable, 'partition')} is unknown: no leader responded`);
+  const uncounted = lags.filter(({ offset, end, lag }) => offset === null && end !== null && lag === null).length;
+  if (uncounted > 0)
+    context.note(`flotilla: no commit for ${counted(uncounted, 'partition')}, whose records the lag leaves out`);
+}
+
 export async function describeGroup(
   context: CliContext,
   group: string,
@@ -38,11 +47,10 @@ export async function describeGroup(
 ): Promise<void> {
   const { kafka, leaderTimeoutMs } = context.access;
   const described = await requireGroup(context, group);
-  const lags = await groupLag(
-    kafka,
-    described,
-    options.allTimes === true ? { seconds: 'all' } : { timeoutMs: leaderTimeoutMs },
-  );
+  const lags = await groupLag(kafka, described, {
+    others: true,
+    ...(options.allTimes === true ? { seconds: 'all' } : { timeoutMs: leaderTimeoutMs }),
+  });
   // Scripts rely on every entry of `offsets` having a numeric offset.
   const offsets = lags.filter(({ offset }) => offset !== null);
   const totalLag = lags.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
@@ -50,9 +58,7 @@ export async function describeGroup(
   const uncommitted = lags.filter(({ offset }) => offset === null);
   const isLagComplete = lags.every(({ lag }) => lag !== null);
   const value = { ...described, leader, offsets, uncommitted, totalLag, isLagComplete };
-  const unavailable = lags.filter(({ end }) => end === null).length;
-  if (unavailable > 0)
-    context.note(`flotilla: the lag of ${counted(unavailable, 'partition')} is unknown: no leader responded`);
+  noteUnknownLag(context, lags);
   const ahead = describeCommitsAhead(group, lags);
   if (ahead !== null) context.note(`flotilla: ${ahead.message}; ${ahead.fix}`);
   const head = facts([

@@ -61,6 +61,8 @@ export interface SubscribeOptions extends UpdateOptions {
 }
 
 const COUNT_HEADERS = ['ready', 'delayed', 'acquired', 'buried', 'consumers', 'oldest'];
+/** The list has a column for each only while a queue has such messages. */
+const RARE_STATES = ['waiting', 'forwarding'] as const;
 
 /** Refuses a name that is not a queue or a topic with subscriptions. */
 export async function requireQueue(context: CliContext, name: string): Promise<QueueDescription & QueueNames> {
@@ -150,11 +152,22 @@ function isPaused(queue: QueueDescription, subscription?: SubscriptionCounts): b
   return (subscription?.configs['queue.paused'] ?? queue.configs['queue.paused'])?.toLowerCase() === 'true';
 }
 
+function noteInexactCounts(context: CliContext, queue: QueueDescription): void {
+  const label = queueLabel(namesOfQueue(queue));
+  const note = (text: string): void => context.note(printable(`flotilla: ${text}`));
+  if (queue.problem !== null) note(`no counts for ${label}: ${queue.problem}`);
+  if (queue.hasHiddenSubscriptions)
+    note(`subscriptions of ${label} are hidden by ACLs; they need describe on their group`);
+  for (const { group } of queue.subscriptions.filter(({ isFiltered }) => isFiltered)) {
+    const source = sourceName({ topic: label, group: group ?? undefined });
+    note(`the ready count of ${source} may be too high: its filter is applied when a consumer asks`);
+  }
+}
+
 export async function listQueues(context: CliContext, filter: QueueFilter = {}): Promise<void> {
   const all = (await new QueueAdmin(context.access.kafka).list()).map((each) => ({ ...each, ...namesOfQueue(each) }));
   const items = all.filter((each) => matchesQueue(each.name, each, { search: filter.search, vhost: filter.vhost }));
-  for (const each of items)
-    if (each.problem !== null) context.note(printable(`flotilla: no counts for ${queueLabel(each)}: ${each.problem}`));
+  for (const each of items) noteInexactCounts(context, each);
   const hasVhosts = items.some(({ vhost }) => vhost !== DEFAULT_VHOST);
   // JSON keeps the order of the stored names.
   const lines = [...items].sort(byQueueName).flatMap((queue) =>
@@ -165,12 +178,14 @@ export async function listQueues(context: CliContext, filter: QueueFilter = {}):
     })),
   );
   const hasPaused = lines.some(({ paused }) => paused);
+  const rareStates = RARE_STATES.filter((state) => lines.some(({ counts }) => (counts?.[state] ?? 0) > 0));
   const rows = lines.map(({ queue, counts, paused }) => [
     queue.displayName,
     ...(hasVhosts ? [queue.vhost] : []),
     counts?.group ?? null,
     queue.partitions,
     ...(counts === undefined ? COUNT_HEADERS.map(() => null) : countCells(counts)),
+    ...rareStates.map((state) => counts?.[state] ?? null),
     ...(hasPaused ? [paused ? 'yes' : 'no'] : []),
   ]);
   const headers = [
@@ -179,6 +194,7 @@ export async function listQueues(context: CliContext, filter: QueueFilter = {}):
     'group',
     'partitions',
     ...COUNT_HEADERS,
+    ...rareStates,
     ...(hasPaused ? ['paused'] : []),
   ];
   await show(
@@ -272,6 +288,7 @@ async function configFacts(
 export async function describeQueue(context: CliContext, name: string): Promise<void> {
   const { displayName, vhost } = await requireQueue(context, name);
   const found = await new QueueAdmin(context.access.kafka).describe(name);
+  noteInexactCounts(context, found);
   const head = facts([
     ['queue', displayName],
     ...(vhost === DEFAULT_VHOST ? [] : [['vhost', vhost] as const]),

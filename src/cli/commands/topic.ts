@@ -272,7 +272,13 @@ export async function describeTopic(context: CliContext, name: string): Promise<
 
 export async function deleteTopic(context: CliContext, name: string): Promise<void> {
   await context.access.requireTopic(name);
+  const owner = (await importingTopics(context.access.kafka)).find(({ topic }) => topic === name)?.owner;
   await context.access.admin.deleteTopic(name);
+  if (owner?.kind === 'mirror')
+    context.note(
+      `flotilla: warning: mirror ${owner.name} copies ${name} again while the source has it; ` +
+        'exclude it with `flotilla mirror update`',
+    );
   await show(context, { value: { topic: name, deleted: true }, table: () => `deleted topic ${name}` });
 }
 

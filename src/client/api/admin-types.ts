@@ -56,7 +56,10 @@ export interface PartitionLag {
 }
 
 export interface GroupLag {
-  /** The sum over the partitions. Null if one of them is unknown, and while a new group is joining. */
+  /**
+   * The sum over the partitions that are assigned or have a commit.
+   * Null if one of them is unknown, and while a new group is joining.
+   */
   readonly lag: number | null;
   readonly members: number;
   readonly partitions: readonly PartitionLag[];

@@ -43,6 +43,8 @@ export interface SubscriptionCounts extends Readonly<Record<PeekState, number>> 
   readonly deadLetterQueues: readonly string[];
   /** The `queue.*` configs of this subscription alone. */
   readonly configs: Readonly<Record<string, string>>;
+  /** Set if `ready` includes messages that its filter will skip. */
+  readonly isFiltered?: true;
 }
 
 export interface QueueDescription {
@@ -58,6 +60,8 @@ export interface QueueDescription {
   /** Why `subscriptions` is empty although counts were requested. */
   readonly problem: string | null;
   readonly subscriptions: readonly SubscriptionCounts[];
+  /** Set if `subscriptions` lacks some whose group the caller may not describe. */
+  readonly hasHiddenSubscriptions?: true;
 }
 
 /** `count` of about `total` messages are done. */
@@ -92,7 +96,7 @@ function valuesOf(configs: Described['configs']): Readonly<Record<string, string
 }
 
 function description(
-  { topic, displayName, vhost, mode, partitions, configs, problem, subscriptions }: Described,
+  { topic, displayName, vhost, mode, partitions, configs, problem, subscriptions, hasHiddenSubscriptions }: Described,
   now: number,
 ): QueueDescription {
   return {
@@ -103,6 +107,7 @@ function description(
     partitions,
     configs: valuesOf(configs),
     problem,
+    ...(hasHiddenSubscriptions && { hasHiddenSubscriptions }),
     subscriptions: subscriptions.map(({ group, states, bytes, consumers, oldestTimestamp, ...rest }) => {
       const { ready = 0, delayed = 0, acquired = 0, buried = 0, ...others } = byName(states);
       const { waiting = 0, forwarding = 0, uncommitted = 0 } = others;
@@ -117,6 +122,7 @@ function description(
         forwarded: byName(rest.forwarded),
         deadLetterQueues: rest.deadLetterQueues,
         configs: valuesOf(rest.configs),
+        ...(rest.isFiltered && { isFiltered: true as const }),
       };
     }),
   };

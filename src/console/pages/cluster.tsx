@@ -13,7 +13,7 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { figureOf, partOf } from '../state/figure.ts';
+import { figure, figureOf, partOf } from '../state/figure.ts';
 import type { Figure } from '../state/figure.ts';
 import { byteRate, bytes, count, counted, duration, rate, roundTrip, short, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
@@ -54,7 +54,7 @@ function linkOf({ nodes }: Cluster, one: number, other: number): MapLink {
   const isBlamed = ends.some(({ demotion }) => demotion?.peers.some((peer) => peer === one || peer === other));
   if (isBlamed || peers.length < 2 || peers.some(({ connected }) => !connected)) return { state: 'broken', label: '' };
   const lag = peers.reduce((sum, peer) => sum + peer.lag, 0);
-  const isBusy = ends.some(({ live }) => (live?.rates.recordsIn ?? 0) > 0);
+  const isBusy = ends.some(({ live }) => (figure(live, 'rates').value?.recordsIn ?? 0) > 0);
   const links = peers.flatMap(({ link }) => link ?? []);
   const isFull = links.some((link) => link.isFull);
   const roundTrips = links.flatMap(({ roundTripMs }) => roundTripMs ?? []);
@@ -134,7 +134,11 @@ function Nodes({ cluster }: { cluster: Cluster }): VNode {
         { title: 'Replicas', kind: 'number', cell: ({ replicas }) => count(replicas) },
         { title: 'Replica lag', kind: 'number', cell: (node) => <Amount of={lagOf(cluster, node)} /> },
         { title: 'Clients', kind: 'number', cell: ({ live }) => count(live?.connections) },
-        { title: 'In', kind: 'number', cell: ({ live }) => byteRate(live?.rates.bytesIn) },
+        {
+          title: 'In',
+          kind: 'number',
+          cell: ({ live }) => <Amount of={partOf(figure(live, 'rates'), 'bytesIn')} format={byteRate} />,
+        },
         { title: 'Data', kind: 'number', cell: ({ live }) => bytes(live?.bytes) },
         { title: 'Free', kind: 'number', cell: ({ live }) => bytes(live?.freeBytes) },
         { title: 'Scrub age', cell: (node) => <Integrity node={node} /> },
@@ -187,13 +191,14 @@ function Moves({ cluster }: { cluster: Cluster }): VNode {
 }
 
 export function clusterRates(cluster: Cluster): Figure<Api<'Rates'>> {
-  const sum = (name: keyof Api<'Rates'>): number =>
-    cluster.nodes.reduce((total, { live }) => total + (live?.rates[name] ?? 0), 0);
-  return reportedBy(serving(cluster), {
+  const all = cluster.nodes.map(({ live }) => figure(live, 'rates'));
+  const sum = (name: keyof Api<'Rates'>): number => all.reduce((total, { value }) => total + (value?.[name] ?? 0), 0);
+  const { value, caveat } = reportedBy(serving(cluster), {
     recordsIn: sum('recordsIn'),
     bytesIn: sum('bytesIn'),
     bytesOut: sum('bytesOut'),
   });
+  return { value, caveat: caveat ?? all.find((each) => each.caveat !== null)?.caveat ?? null };
 }
 
 function Figures({ cluster }: { cluster: Cluster }): VNode {

@@ -12,7 +12,7 @@ import { PagedTable, Table } from '../parts/table.tsx';
 import { Moments } from '../parts/timeline.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { figure, figureOf, whole } from '../state/figure.ts';
+import { figure, figureOf } from '../state/figure.ts';
 import type { Figure } from '../state/figure.ts';
 import { clipped, count, counted, duration, short, visible } from '../state/format.ts';
 import { listOf, timeOf } from '../state/input.ts';
@@ -114,7 +114,8 @@ function ageOf({ partitions }: Group): Figure {
 }
 
 function LagCharts({ group }: { group: Group }): VNode {
-  const lag = whole(figure(group, 'lag'));
+  // Only a lost leader would look like a drop. The partitions that the group does not read are always left out.
+  const lag = group.partitions.some(({ end }) => end === null) ? null : figure(group, 'lag').value;
   return (
     <div class="columns">
       <Card title="Lag in records">

@@ -10,6 +10,7 @@ import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { figure } from '../state/figure.ts';
 import { byteRate, bytes, count, counted, roundTrip, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import type { Live } from '../state/live.ts';
@@ -78,7 +79,7 @@ function Overview({ node }: Pick<NodeProps, 'node'>): VNode {
   };
   return (
     <>
-      {live !== null && <Traffic id={`node ${node.node}`} rates={{ value: live.rates, caveat: null }} sample={live} />}
+      {live !== null && <Traffic id={`node ${node.node}`} rates={figure(live, 'rates')} sample={live} />}
       <div class="columns">
         <Card title="Details">
           <dl class="facts">

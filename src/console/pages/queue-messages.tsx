@@ -1,6 +1,6 @@
 /** The messages of a queue, with paging, search and the actions on each. Looking changes no message. */
 import type { ComponentChildren, VNode } from 'preact';
-import { Badge, Card, Choice, Loaded } from '../parts/basics.tsx';
+import { Badge, Card, Choice, Loaded, Notice } from '../parts/basics.tsx';
 import { Action } from '../parts/dialog.tsx';
 import type { Submit } from '../parts/dialog.tsx';
 import { amountText } from '../parts/figure.tsx';
@@ -59,6 +59,14 @@ function Status({ message: { state, dueAt, lockLeftMs, runMs, deadLetter, cause 
   return <Badge tone={deadLetter === null ? 'plain' : 'bad'}>{clipped(deadLetter?.reason ?? cause, 30)}</Badge>;
 }
 
+export function ChildrenWarning(): VNode {
+  return (
+    <Notice tone="warn">
+      The unfinished children of a waiting job are cancelled with it, even if they are running or in another queue.
+    </Notice>
+  );
+}
+
 function Actions({ group, message }: { group: string | null; message: Message }): VNode {
   const { topic, partition, offset, state, deadLetter } = message;
   const name = `message ${recordKey(message)}`;
@@ -114,6 +122,7 @@ function Actions({ group, message }: { group: string | null; message: Message })
           <p>
             {state === 'acquired' && 'Its worker is told to stop. '}It will not be delivered again or dead-lettered.
           </p>
+          {state === 'waiting' && <ChildrenWarning />}
         </Action>
       ) : (
         <Action

@@ -1,6 +1,6 @@
 /** The schedules of a queue or topic, with the forms that set and delete one. */
 import type { VNode } from 'preact';
-import { Card, Loaded, Notice } from '../parts/basics.tsx';
+import { Badge, Card, Loaded, Notice } from '../parts/basics.tsx';
 import { Action, Field, Select } from '../parts/dialog.tsx';
 import type { Submit } from '../parts/dialog.tsx';
 import { Preview, RecordDetail } from '../parts/payload.tsx';
@@ -74,7 +74,13 @@ function SetSchedule({ url, of }: { url: string; of?: Schedule }): VNode {
   );
 }
 
-function NextRun({ nextRunAt }: Schedule): VNode {
+function NextRun({ nextRunAt, problem }: Schedule): VNode {
+  if (problem !== null)
+    return (
+      <Badge tone="bad" title={visible(problem)}>
+        blocked
+      </Badge>
+    );
   if (nextRunAt === null) return <>never</>;
   const leftMs = nextRunAt - Date.now();
   return (

@@ -22,7 +22,7 @@ import { DeadLetters } from './queue-dead-letters.tsx';
 import { Failures } from './queue-failures.tsx';
 import { FlowBadges, PauseOrResume } from './queue-flow.tsx';
 import { History } from './queue-history.tsx';
-import { Messages } from './queue-messages.tsx';
+import { ChildrenWarning, Messages } from './queue-messages.tsx';
 import type { QueuePartProps } from './queues.tsx';
 import { Schedules } from './queue-schedules.tsx';
 import { MessageTrace } from './queue-trace.tsx';
@@ -60,7 +60,7 @@ function Publish({ queue }: Pick<QueuePartProps, 'queue'>): VNode {
   );
 }
 
-function Purge({ queue, counts: { group } }: QueuePartProps): VNode {
+function Purge({ queue, counts: { group, waiting } }: QueuePartProps): VNode {
   const purge: Submit = async (_, send, showProgress) => {
     for (let cursor = 'start'; ;) {
       const url = apiUrl(['queues', queue.topic, 'purge'], { group, cursor });
@@ -82,6 +82,7 @@ function Purge({ queue, counts: { group } }: QueuePartProps): VNode {
       onSubmit={purge}
     >
       <p>This discards every message that no consumer holds. Unless the queue keeps a history, it cannot be undone.</p>
+      {waiting > 0 && <ChildrenWarning />}
     </Action>
   );
 }

@@ -82,6 +82,7 @@ function Name({ queue, counts }: Row): VNode {
           {unlisted.kind === 'hidden' ? 'subscriptions hidden by ACLs' : 'has more subscriptions'}
         </Badge>
       )}{' '}
+      {!!counts?.waiting && <Badge>{count(counts.waiting)} waiting for children</Badge>}{' '}
       {!!counts?.forwarding && <Badge tone="warn">{count(counts.forwarding)} forwarding</Badge>}{' '}
       {counts?.paused === true && <Badge tone="warn">paused</Badge>}{' '}
       {error !== null && <Badge tone="bad">{error}</Badge>}

@@ -154,7 +154,11 @@ export const queueDescribe = {
         deadLetterQueues: 'string[] 1+',
         /** Those of this subscription alone. */
         configs: struct('[] 1+', { name: 'string', value: 'string' }),
+        /** Its ready messages include those that its filter will skip. */
+        isFiltered: 'bool 1+ tag 0 = false',
       }),
+      /** It has subscriptions whose group the caller may not describe. */
+      hasHiddenSubscriptions: 'bool 1+ tag 0 = false',
     }),
   },
 } as const satisfies ApiSchema;

@@ -3,7 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import { queueMode, readOnlyReason, subscriptionConfigs } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
-import { QUEUE_GROUP } from '../../queue/engine/index.ts';
+import { QUEUE_GROUP, subscriptionPolicy } from '../../queue/engine/index.ts';
 import type { Operations } from '../../queue/operations/index.ts';
 import type { RoutingService } from '../../queue/routing/index.ts';
 import { ok, queueError } from '../../queue/service/index.ts';
@@ -46,6 +46,8 @@ export interface SubscriptionState {
   readonly hasHiddenTarget: boolean;
   /** Those of this subscription alone. */
   readonly configs: ReadonlyMap<string, string>;
+  /** Its ready messages include those that its filter will skip. */
+  readonly isFiltered: boolean;
 }
 
 function sum(partitions: readonly Counts[], field: 'counts' | 'events' | 'finished' | 'forwarded'): Counters {
@@ -70,9 +72,12 @@ export function deadLetterQueuesOf(view: QueueView, name: string, group: string)
 
 function stateOf(view: QueueView, topic: Topic, group: string, partitions: readonly Counts[]): SubscriptionState {
   const oldest = partitions.reduce((least, each) => Math.min(least, each.oldest?.appendedAt ?? Infinity), Infinity);
+  const states = sum(partitions, 'counts');
+  const { tagFilter, sqlFilter } = subscriptionPolicy(view.image(), topic, group);
   return {
     group,
-    states: sum(partitions, 'counts'),
+    states,
+    isFiltered: states['ready'] !== undefined && (tagFilter ?? sqlFilter) !== null,
     events: sum(partitions, 'events'),
     finished: sum(partitions, 'finished'),
     forwarded: sum(partitions, 'forwarded'),

@@ -214,9 +214,12 @@ export function* workloadMetrics(node: ObservedNode, lag: LagReport): Steps<read
         cause,
       }),
     ),
-    ...lag.entries.flatMap(({ sum, max, ...labels }) => [
+    ...lag.entries.flatMap(({ sum, max, uncommitted, ...labels }) => [
       gauge('consumer_lag_records', 'Lag summed over partitions, by group and topic.', sum, labels),
       gauge('consumer_lag_max_records', 'Largest lag of one partition, by group and topic.', max, labels),
+      ...(uncommitted === null
+        ? []
+        : [gauge('consumer_uncommitted_records', 'Records in partitions without a commit.', uncommitted, labels)]),
     ]),
     gauge(
       'consumer_lag_omitted',

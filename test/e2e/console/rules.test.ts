@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
+import { connect } from '../../../src/client/connect.ts';
 import {
   act,
   apiOf,
@@ -226,6 +227,27 @@ describe('a figure', () => {
     await page.getByLabel('interval').fill('25h');
     await click('Save');
     await see('every 1d1h');
+  });
+
+  it('shows waiting jobs and a blocked schedule, and says what a purge does to children', async () => {
+    await api('POST', 'queues/full/schedules', { name: 'stuck', every: '1s', value: 'v' });
+    const client = await connect(cluster.nodes[1].kafka);
+    try {
+      const parents = await client.queue('parents');
+      await parents.send('parent');
+      const [job] = await parents.receive({ wait: 30_000 });
+      await job.waitFor('next', [{ queue: parents, value: 'child' }]);
+    } finally {
+      await client.close();
+    }
+    await visit('queues');
+    await see('1 waiting for children', row('parents'));
+    await visit('queues/parents');
+    await act('Purge', {});
+    await see('cancelled with it', dialog());
+    await click('Cancel');
+    await visit('queues/full/schedules');
+    await see('blocked', row('stuck'));
   });
 
   it('is neither healthy nor 0 after a node has died, and Doctor says that it is outdated', async () => {

@@ -1,6 +1,6 @@
 /** Throughput, latency and lag as a scrape reports them. */
 import { expect, it } from 'vitest';
-import { GroupAdmin, Producer } from '../../../src/client/index.ts';
+import { deleteRecords, GroupAdmin, Producer } from '../../../src/client/index.ts';
 import { Traffic } from '../../../src/partition/traffic.ts';
 import { NodeView } from '../../../src/protocols/http/index.ts';
 import { LatencyHistogram } from '../../../storage/index.ts';
@@ -45,9 +45,13 @@ it('reports the lag of a partition on another node, and omits it while that node
     await cluster.wait(
       producer.send({ topic: 't', partition: (partition + 1) % 3, key: null, value: Buffer.from('x') }),
     );
-    expect((await scrape(cluster, coordinator))('consumer_lag_records'), 'with a partition that has no commit').toEqual(
-      [4],
-    );
+    const lags = async () => {
+      const samples = await scrape(cluster, coordinator);
+      return [samples('consumer_lag_records'), samples('consumer_uncommitted_records')];
+    };
+    expect(await lags(), 'with a partition that the group may not read').toEqual([[3], [1]]);
+    await cluster.wait(deleteRecords(cluster.client('trimmer'), [{ topic: 't', partition, offset: 4 }]));
+    expect(await lags(), 'with a commit before the log start').toEqual([[1], [1]]);
 
     cluster.kill(leader);
     const degraded = await scrape(cluster, coordinator);

@@ -18,7 +18,7 @@ import { NodeConnections } from './node-connections.ts';
 import { nodeFacts, sessionPage } from './node-sessions.ts';
 import type { NodeFacts, SessionPage, SessionQuery } from './node-sessions.ts';
 import type { NodeSummary, ReplicaLog } from './schemas/index.ts';
-import { addRates, NO_RATE, TopicRates } from './topic-rates.ts';
+import { addRates, NO_RATE, TopicRates, UNMEASURED } from './topic-rates.ts';
 import type { Rate } from './topic-rates.ts';
 
 /** Over the partitions of a topic that the node leads. */
@@ -28,6 +28,8 @@ export interface TopicUsage {
   bytes: number;
   largestBytes: number;
   readonly rates: Rate;
+  /** The rates are 0 because the node has only one sample. */
+  readonly isUnmeasured?: true;
   /** Of all the node's replicas of the topic. Absent if there are none. */
   faults?: { readonly partition: number; readonly fault: ReplicaFault }[];
 }
@@ -100,6 +102,7 @@ function groupInstances(node: ObservedNode): (group: string) => string | null {
 
 function* summary(node: ObservedNode, view: AdminView, topicRates: TopicRates): Steps<Static<typeof NodeSummary>> {
   const rates = [...(yield* topicRates.current()).values()].reduce(addRates, NO_RATE);
+  const caveats = topicRates.areKnown ? {} : { rates: UNMEASURED };
   const { role, term, failure, refusedSends = null, waitingForSpace = null, memoryWarnings = [] } = view.quorum();
   const lags = new Map<number, number>();
   let bytes = 0;
@@ -138,6 +141,7 @@ function* summary(node: ObservedNode, view: AdminView, topicRates: TopicRates): 
     },
     waitingMoves: node.controller.waitingMoves().slice(0, LIST_MAX),
     rates,
+    caveats,
     load: node.load.latest(),
     peers,
   };
@@ -145,6 +149,7 @@ function* summary(node: ObservedNode, view: AdminView, topicRates: TopicRates): 
 
 function* usage(node: ObservedNode, only: string | null, topicRates: TopicRates): Steps<readonly TopicUsage[]> {
   const rates = yield* topicRates.current();
+  const mark = topicRates.areKnown ? {} : ({ isUnmeasured: true } as const);
   const topics = new Map<string, TopicUsage>();
   const rowOf = (topic: string): TopicUsage => {
     const row = topics.get(topic) ?? {
@@ -153,6 +158,7 @@ function* usage(node: ObservedNode, only: string | null, topicRates: TopicRates)
       bytes: 0,
       largestBytes: 0,
       rates: rates.get(topic) ?? NO_RATE,
+      ...mark,
     };
     topics.set(topic, row);
     return row;

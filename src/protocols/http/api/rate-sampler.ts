@@ -6,6 +6,8 @@ export class RateSampler<Key, Counters extends Readonly<Record<string, number>>>
   sampledAt = -Infinity;
   /** All are 0 after the first sample. */
   rates: ReadonlyMap<Key, Counters> = new Map();
+  /** False until the second sample. */
+  hasRates = false;
   #counters: ReadonlyMap<Key, Counters> = new Map();
 
   /** Of two samples that overlap, the later one stays. */
@@ -20,6 +22,7 @@ export class RateSampler<Key, Counters extends Readonly<Record<string, number>>>
       rates.set(key, Object.fromEntries(perSecond) as Counters);
     });
     if (now >= this.sampledAt) [this.sampledAt, this.#counters, this.rates] = [now, counters, rates];
+    this.hasRates ||= since > -Infinity;
     return this.rates;
   }
 }

@@ -10,6 +10,8 @@ export type Rate = Static<typeof Rates>;
 const WINDOW_MIN_MS = 900;
 export const NO_RATE: Rate = { recordsIn: 0, bytesIn: 0, bytesOut: 0 };
 
+export const UNMEASURED = { kind: 'incomplete', reason: 'rates need a second request, 1 s after the first' } as const;
+
 export function addRates(left: Rate, right: Rate): Rate {
   return {
     recordsIn: left.recordsIn + right.recordsIn,
@@ -24,6 +26,10 @@ export class TopicRates {
 
   constructor(node: NodeServices) {
     this.#node = node;
+  }
+
+  get areKnown(): boolean {
+    return this.#sampler.hasRates;
   }
 
   /** Per second, by topic. */

@@ -166,14 +166,31 @@ describe('a result', () => {
 });
 
 describe('a figure', () => {
-  it('counts the lag of a partition without a commit', async () => {
+  it('calls a lag incomplete beside a partition that the group may not read', async () => {
     await ok('POST /topics', { name: 'wide', partitions: 3 });
     await ok('POST /groups/partly/offsets', { topic: 'wide', partitions: [0], to: 'end' });
     expect(await ok('GET /groups/partly')).toMatchObject({ lag: 0, partitions: [{ partition: 0 }] });
     await ok('POST /topics/wide/records', values(4, { partition: 2 }));
-    const lag = { lag: 4, caveats: { lag: { kind: 'upper-bound' } } };
+    const lag = {
+      lag: 0,
+      caveats: { lag: { kind: 'incomplete', reason: expect.stringContaining('no commit for 1') } },
+    };
     expect(await ok('GET /groups/partly')).toMatchObject(lag);
-    expect((await ok('GET /groups?search=partly')).groups).toMatchObject([lag]);
+    expect((await ok('GET /groups?search=partly')).groups).toMatchObject([{ ...lag, error: null }]);
+  });
+
+  it("calls the rates of a node's first response unknown", async () => {
+    const fresh = await SaslCluster.start([], 1);
+    const api = serveApi(fresh, as('admin'));
+    await api.ok('POST /topics', { name: 'rated', partitions: 1 });
+    await api.ok('POST /topics/rated/records', values(1));
+    const kinds = async () =>
+      [await api.ok('GET /topics/rated'), (await api.ok('GET /cluster')).nodes[0].live].map(
+        ({ caveats }) => caveats?.rates?.kind,
+      );
+    expect(await kinds()).toEqual(['incomplete', 'incomplete']);
+    await fresh.run(1000);
+    expect(await kinds()).toEqual([undefined, undefined]);
   });
 
   it('says that a filter is still to be applied, and that ACLs hide subscriptions', async () => {

@@ -72,7 +72,9 @@ const cluster = endpoint({
     });
     const nodes = status.brokers.map(
       ({ node: id, roles, fenced, leaving, demotion, kafka, admin, rack, machine, software, leaders, replicas }) => {
-        const live = reports.get(id) ?? null;
+        const report = reports.get(id);
+        // A node of an earlier release sends no caveats.
+        const live = report === undefined ? null : { ...report, caveats: { ...report.caveats } };
         return {
           node: id,
           roles,

@@ -35,14 +35,20 @@ function totalLag(lags: readonly PartitionLag[]): number {
   return lags.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
 }
 
+function leaderlessReason(lags: readonly PartitionLag[]): string | null {
+  const { length } = lags.filter(({ end }) => end === null);
+  return length === 0 ? null : `no leader responded for ${length} of ${lags.length} partitions`;
+}
+
 function lagCaveat({ topicsByName }: MetadataImage, lags: readonly PartitionLag[]): Caveat | undefined {
+  const leaderless = leaderlessReason(lags);
   const unknown = lags.filter(({ lag }) => lag === null).length;
   const uncommitted = lags.filter(({ offset, lag }) => offset === null && lag !== 0).length;
   const missesRecords = ({ topic, partition, offset }: PartitionLag): boolean =>
     gapsOf(topicsByName.get(topic), partition).some(({ end }) => end > (offset ?? 0));
   const of = `of ${lags.length} partitions`;
   return (
-    caveatIf(unknown > 0, 'incomplete', `no leader responded for ${unknown} ${of}`) ??
+    caveatIf(unknown > 0, 'incomplete', leaderless ?? `no commit for ${unknown} ${of}, whose records are left out`) ??
     caveatIf(lags.some(missesRecords), 'loss', 'an accepted loss removed records that the group had not read') ??
     caveatIf(uncommitted > 0, 'upper-bound', `no commit for ${uncommitted} ${of}, which count from their beginning`)
   );
@@ -99,7 +105,7 @@ async function readersOf<Row extends { readonly group: string }>(
 
 async function progressOf(kafka: KafkaClient, image: MetadataImage, group: string, only: string | undefined) {
   const described = await new GroupAdmin(kafka).describe(group);
-  const lags = (await groupLag(kafka, described, { seconds: false }))
+  const lags = (await groupLag(kafka, described, { seconds: false, others: true }))
     .filter(({ topic }) => topic === (only ?? topic))
     .map((row) => {
       const { topic, partition, offset, end, lag } = row;
@@ -110,13 +116,12 @@ async function progressOf(kafka: KafkaClient, image: MetadataImage, group: strin
         offset >= endBeforeGaps(image.topicsByName.get(topic) ?? {}, partition, end);
       return isAtGap ? { ...row, lag: 0 } : row;
     });
-  const caveat = lagCaveat(image, lags);
   return {
     members: described.members.length,
     topics: [...new Set(lags.map(({ topic }) => topic))],
     lag: totalLag(lags),
-    error: caveat?.kind === 'incomplete' ? caveat.reason : null,
-    caveats: caveats({ lag: caveat }),
+    error: leaderlessReason(lags),
+    caveats: caveats({ lag: lagCaveat(image, lags) }),
   };
 }
 
@@ -188,7 +193,7 @@ const describe = endpoint({
       call.param('group'),
     );
     const instance = await groupInstance(call.node, coordinator, group);
-    const partitions = await groupLag(call.kafka(), { group, members, protocolType });
+    const partitions = await groupLag(call.kafka(), { group, members, protocolType }, { others: true });
     return {
       group,
       instance,

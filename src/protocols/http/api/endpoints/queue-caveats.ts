@@ -4,7 +4,6 @@ import { queueMode, subscriptionsOf } from '../../../../cluster/metadata/index.t
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { policyOfQueue } from '../../../../cluster/metadata/routing/index.ts';
 import { queueNames } from '../../../../operations/index.ts';
-import { subscriptionPolicy } from '../../../../queue/engine/index.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { caveatIf, caveats } from '../outcomes.ts';
 import type { Caveat } from '../outcomes.ts';
@@ -15,12 +14,9 @@ export const SUBSCRIPTIONS_MAX = 125;
 type Counts = Omit<Static<typeof Subscription>, 'caveats'>;
 
 export function subscriptionCaveats(
-  image: MetadataImage,
-  topic: Topic,
-  { group, ready, deadLetters, deadLettersHidden }: Counts,
+  { deadLetters, deadLettersHidden }: Counts,
+  isFiltered: boolean,
 ): Static<typeof Subscription>['caveats'] {
-  const { tagFilter, sqlFilter } = subscriptionPolicy(image, topic, group ?? '');
-  const isFiltered = ready > 0 && (tagFilter ?? sqlFilter) !== null;
   return caveats({
     ready: caveatIf(isFiltered, 'upper-bound', 'the filter is applied when a consumer asks'),
     deadLetters:

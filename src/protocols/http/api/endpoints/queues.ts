@@ -91,7 +91,7 @@ async function subscriptionJson(
     deadLetterQueues: [...deadLetterQueues],
     configs: Object.fromEntries(state.configs),
   };
-  return { ...counts, caveats: subscriptionCaveats(image, topic, counts) };
+  return { ...counts, caveats: subscriptionCaveats(counts, state.isFiltered) };
 }
 
 /** A queue whose leaders do not respond in time gets an error instead of counts. */

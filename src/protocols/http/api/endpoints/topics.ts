@@ -22,7 +22,7 @@ import type { TopicUsage } from '../node-reports.ts';
 import { caveatIf, caveats, changeResult, lossCaveat } from '../outcomes.ts';
 import * as schemas from '../schemas/index.ts';
 import { Changed, Count, Done, input, MissingNodes, oneOf, Page, Search, Warning } from '../schemas/index.ts';
-import { addRates, NO_RATE } from '../topic-rates.ts';
+import { addRates, NO_RATE, UNMEASURED } from '../topic-rates.ts';
 
 type Summary = Static<typeof schemas.TopicSummary>;
 type NodeUsage = TopicUsage & { readonly node: number };
@@ -123,7 +123,7 @@ function summarize({ image, staleness, silent }: Observation, topic: Topic, usag
       records: incomplete ?? lossCaveat(topic),
       bytes: incomplete,
       skew: incomplete,
-      rates: incomplete,
+      rates: incomplete ?? (usage.some(({ isUnmeasured }) => isUnmeasured) ? UNMEASURED : undefined),
     }),
   };
 }

@@ -1,6 +1,6 @@
 /** Schemas of the cluster's state, its timeline, reassignments, doctor findings and the caller's session. */
 import { Type } from '@sinclair/typebox';
-import { Count, MissingNodes, Nodes, nullable, oneOf, Rates, Time } from './parts.ts';
+import { caveatsOf, Count, MissingNodes, Nodes, nullable, oneOf, Rates, Time } from './parts.ts';
 import { Health, QueueName } from './topics.ts';
 
 const NodeLoad = Type.Object({
@@ -38,6 +38,7 @@ export const NodeSummary = Type.Object({
   freeBytes: nullable(Type.Number()),
   connections: Count,
   rates: Rates,
+  caveats: caveatsOf('rates'),
   load: nullable(NodeLoad, "Over the last 5 s. Null in the node's first seconds."),
   integrity: Type.Object({
     damagedRanges: Count,

@@ -46,7 +46,7 @@ export const Group = Type.Object({
       partition: Count,
       offset: nullable(Count),
       end: nullable(Count, 'Null, like the lags, if the leader is unavailable.'),
-      lag: nullable(Count),
+      lag: nullable(Count, 'Also null for a partition that has neither a commit nor a member.'),
       lagSeconds: nullable(Type.Number()),
       member: nullable(Type.String()),
       metadata: nullable(Type.String()),

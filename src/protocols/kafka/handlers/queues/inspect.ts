@@ -1,5 +1,5 @@
 /** QueueDescribe and QueuePeek: what queues exist, their counts, and their unfinished messages. */
-import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
+import { QUEUE_MODE, queueMode, subscriptionsOf } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
@@ -59,6 +59,7 @@ function describeHandler(broker: QueueBroker): ApiHandler {
     // This is how `flotilla/client` declares a queue that exists.
     if (one !== null && !withCounts) broker.queues.keep(one.id);
     const mayDescribe = (topic: string): boolean => access?.allows('describe', 'topic', topic) !== false;
+    const isHidden = (group: string): boolean => access?.allows('describe', 'group', group) === false;
     const isListed = (topic: Topic): boolean => queueMode(topic) !== null && mayDescribe(topic.name);
     const wanted = one === null ? [...topicsByName.values()].filter(isListed) : [one];
     wanted.sort((left, right) => (left.name < right.name ? -1 : 1));
@@ -66,13 +67,11 @@ function describeHandler(broker: QueueBroker): ApiHandler {
     const operations = broker.operations.as(caller, 'QueueDescribe', { evenIfFenced: name === null });
     const view = { ...broker, operations, mayDescribe };
     const topics = await Promise.all(
-      wanted.map(async (topic) =>
-        described(
-          image,
-          topic,
-          withCounts && queueMode(topic) !== null ? await subscriptionStates(view, topic) : ok([]),
-        ),
-      ),
+      wanted.map(async (topic) => {
+        if (!withCounts || queueMode(topic) === null) return described(image, topic, ok([]));
+        const hasHiddenSubscriptions = [...subscriptionsOf(topic).byGroup.keys()].some(isHidden);
+        return { ...described(image, topic, await subscriptionStates(view, topic)), hasHiddenSubscriptions };
+      }),
     );
     return respond({ ...NO_ERROR, topics });
   });
