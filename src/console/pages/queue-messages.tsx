@@ -67,6 +67,15 @@ export function ChildrenWarning(): VNode {
   );
 }
 
+function CancelEffects({ state }: Pick<Message, 'state'>): VNode {
+  return (
+    <>
+      <p>{state === 'acquired' && 'Its worker is told to stop. '}It will not be delivered again or dead-lettered.</p>
+      {state === 'waiting' && <ChildrenWarning />}
+    </>
+  );
+}
+
 function Actions({ group, message }: { group: string | null; message: Message }): VNode {
   const { topic, partition, offset, state, deadLetter } = message;
   const name = `message ${recordKey(message)}`;
@@ -119,10 +128,7 @@ function Actions({ group, message }: { group: string | null; message: Message })
           submit="Cancel the job"
           onSubmit={post('cancel', 'Cancelled', { running: state === 'acquired' })}
         >
-          <p>
-            {state === 'acquired' && 'Its worker is told to stop. '}It will not be delivered again or dead-lettered.
-          </p>
-          {state === 'waiting' && <ChildrenWarning />}
+          <CancelEffects state={state} />
         </Action>
       ) : (
         <Action

@@ -1,5 +1,6 @@
 /** The HTTP API applies what a dry run showed, says what a change did, and marks the figures that are not exact. */
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { NodeView } from '../../../../src/protocols/http/index.ts';
 import { acl, passwordOf, SaslCluster } from '../../../security/sasl-cluster.ts';
 import { serveApi } from '../../../rigs/http-api-rig.ts';
 import { tell } from '../../../rigs/story.ts';
@@ -233,6 +234,23 @@ describe('a figure', () => {
       expect((await api.ok('GET /topics/single')).caveats.records.kind).toBe('incomplete');
       expect((await api.ok('GET /topics/safe')).caveats).toEqual({});
       expect((await api.ok('GET /groups/g')).caveats.lag.kind).toBe('incomplete');
+    }));
+
+  it('is not healthy if a silent node is fenced while the status is put together', () =>
+    tell({}, async ({ cluster: three }) => {
+      const [self, lost] = [three.controller(), (three.controller() % 3) + 1];
+      const [api, { node }] = [serveApi(three, { node: self }), three.node(self)];
+      const { statusSteps } = NodeView.prototype;
+      const spy = vi.spyOn(NodeView.prototype, 'statusSteps').mockImplementationOnce(function* () {
+        const status = yield* statusSteps.call(this);
+        const image = node.image();
+        const brokers = new Map(image.brokers).set(lost, { ...image.brokers.get(lost), fenced: true });
+        vi.spyOn(node, 'image').mockReturnValueOnce({ ...image, brokers });
+        return status;
+      });
+      three.kill(lost);
+      const { health } = await api.ok('GET /cluster').finally(() => spy.mockRestore());
+      expect(health).toEqual({ state: 'degraded', reasons: [expect.stringContaining('is not responding')] });
     }));
 });
 

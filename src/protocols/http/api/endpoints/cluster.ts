@@ -57,8 +57,9 @@ const cluster = endpoint({
   returns: Cluster,
   async handle({ view, node }) {
     const { reports, missingNodes } = await gather(node, REPORTS.summary, null);
-    const status = await currentStatus(view);
+    // Before the status, which takes several slices: a node that is fenced meanwhile would be in neither.
     const silent = silentNodes(node.image(), missingNodes);
+    const status = await currentStatus(view);
     const silentMachines = new Set(silent.map(({ machine }) => machine)).size;
     const { clusterId, controller, metadataTerm, metadataEnd, topics, partitions } = status;
     const { verdict, reasons, health } = assessHealth({
@@ -274,8 +275,9 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
     ),
     node: id,
   }));
+  const nodes = silentNodes(node.image(), missingNodes);
   const status = await currentStatus(view);
-  const { verdict, reasons } = assessHealth({ earlier: status, nodes: silentNodes(node.image(), missingNodes) });
+  const { verdict, reasons } = assessHealth({ earlier: status, nodes });
   const all = [
     checkHealth({ ...status, verdict, reasons }),
     checkFeatureLevel(status),
