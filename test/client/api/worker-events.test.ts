@@ -1,6 +1,7 @@
 /** A worker's events, its pause and its concurrency, in the virtual cluster. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { startCluster } from '../../../chaos/testing.ts';
+import { HeldMessage } from '../../../src/client/api/jobs/held-message.ts';
 
 const EVENTS = ['active', 'completed', 'failed', 'lockLost', 'drained'];
 
@@ -57,6 +58,37 @@ it('reports how each job ends, whichever call ends it', async () => {
     hangs: ['active', timedOut(false), 'active', timedOut(true)],
     drained: ['drained'],
   });
+});
+
+it('retries and stops as usual if the node does not tell the last attempt', async () => {
+  const unknown = vi.spyOn(HeldMessage.prototype, 'attemptLimit', 'get').mockReturnValue(null);
+  onTestFinished(() => unknown.mockRestore());
+  const { cluster, queue, errors, run, sendAll } = await start({ retry: ['100ms'] });
+  await sendAll(['throws', 'retries']);
+  const fail = (job) => (job.text() === 'throws' ? Promise.reject(new Error('down')) : job.retry());
+  const worker = queue.work((job) => (job.attempts === 1 ? fail(job) : null), { concurrency: 2 });
+  const failures = [];
+  worker.on('failed', (_job, _error, failure) => failures.push(failure));
+  await cluster.pass(2000);
+  const since = cluster.now();
+  await run(worker.stop());
+  expect([errors, failures.length]).toEqual([['down'], 2]);
+  expect(cluster.now() - since).toBeLessThan(3000);
+  expect(() => failures[0].isFinal).toThrow('upgrade the cluster');
+  cluster.close();
+});
+
+it('reports a wait as no completion, and a failed wait as a failure', async () => {
+  const { cluster, queue, sendAll } = await start({ maxAttempts: 1 });
+  await sendAll(['q', 'missing']);
+  const waitFor = (job) => job.waitFor('next', [{ queue: job.text(), value: 'child' }]);
+  const seen = record(queue.work((job) => (job.stage === null && job.text() !== 'child' ? waitFor(job) : 'done')));
+  await cluster.pass(15_000);
+  expect(seen).toMatchObject({
+    q: ['active', 'active', 'completed done'],
+    missing: ['active', expect.stringMatching(/^failed .*missing.* true$/)],
+  });
+  cluster.close();
 });
 
 it('reports a lost lock once, and no completion of that job', async () => {

@@ -4,12 +4,22 @@ import type { SettleOutcome } from '../../queue/settler.ts';
 import { checkFunction, oneOf } from '../arguments.ts';
 import type { ErrorListener } from '../topics/topic-types.ts';
 import type { HeldMessage } from './held-message.ts';
-import type { WorkerEvents } from './worker-types.ts';
+import type { Failure, WorkerEvents } from './worker-types.ts';
 
 type Events = WorkerEvents<HeldMessage>;
 type Listener = (...args: never) => unknown;
 
 export const WORKER_EVENTS = ['active', 'completed', 'failed', 'lockLost', 'drained'] as const;
+
+/** If the node is too old to tell, `isFinal` throws like `isLastAttempt`, but only in a listener that reads it. */
+function failureOf(job: HeldMessage, action: SettleAction): Failure {
+  if (action !== 'retry' || job.attemptLimit !== null) return { isFinal: action !== 'retry' || job.isLastAttempt };
+  return {
+    get isFinal(): boolean {
+      return job.isLastAttempt;
+    },
+  };
+}
 
 export class WorkerListeners {
   readonly #onError: ErrorListener;
@@ -50,7 +60,7 @@ export class WorkerListeners {
     if (job.isLockLost || (outcome !== 'ok' && outcome !== 'superseded')) return;
     if (action === 'ack' && this.#lists.completed !== undefined) this.#emit('completed', job, value);
     else if (action === 'retry' || action === 'reject' || action === 'bury')
-      this.#emit('failed', job, value, { isFinal: action !== 'retry' || job.isLastAttempt });
+      this.#emit('failed', job, value, failureOf(job, action));
   }
 
   lost(job: HeldMessage): void {
