@@ -73,7 +73,7 @@ function addQueueAdmin(queue: Command, on: On): void {
   )
     .option(
       '--state <state>',
-      'only ready, delayed, buried, completed, failed or removed jobs',
+      'only ready, delayed, buried, waiting, completed, failed or removed jobs',
       choice('--state', PURGED_STATES),
     )
     .option('--older-than <duration>', 'only jobs that were sent, or else finished, longer ago than this')

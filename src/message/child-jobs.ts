@@ -14,6 +14,8 @@ export const WAIT_LIMITS = {
   timeoutMs: 365 * 86_400_000,
   /** Outcomes in one response. */
   page: 1000,
+  /** Jobs whose relatives one request asks for. */
+  relatives: 128,
 } as const;
 
 export const FAILURE_POLICIES = ['fail', 'continue'] as const;

@@ -59,7 +59,11 @@ export const REQUESTS = {
   },
   list: { groups: BOTH, kafka: generic('list', { max: 9 }), http: ['GET /jobs'] },
   children: { groups: QUEUE, kafka: generic('children', { ...DELAYED, from: 0, withResults: true }) },
-  tree: { groups: QUEUE, kafka: generic('tree', DELAYED), http: [`GET /tree?${AT}`] },
+  tree: {
+    groups: QUEUE,
+    kafka: generic('tree', FIRST),
+    http: [`GET /tree?${AT}`],
+  },
   events: { groups: BOTH, kafka: generic('events', { listener: 'listener-one', waitMs: 0 }) },
   findJobs: { groups: QUEUE, kafka: generic('findJobs', { jobIds: ['j'] }) },
   peek: {

@@ -1,4 +1,5 @@
 /** Asks about the children and the parent of a job, with retries. */
+import { WAIT_LIMITS } from '../../message/index.ts';
 import type { AttemptError, FailurePolicy } from '../../message/index.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { queueOperation } from './queue-operation.ts';
@@ -44,6 +45,20 @@ export function readChildren(
   return queueOperation(kafka, 'children', { topic }, { partition, offset, ...page });
 }
 
-export function readTreeNode(kafka: KafkaClient, { topic, partition, offset }: Place): Promise<TreeNode> {
-  return queueOperation(kafka, 'tree', { topic }, { partition, offset });
+/** One node for each offset. */
+export async function readTreeNodes(
+  kafka: KafkaClient,
+  { topic, partition }: Omit<Place, 'offset'>,
+  offsets: readonly number[],
+): Promise<readonly TreeNode[]> {
+  const pages: Promise<readonly TreeNode[]>[] = [];
+  for (let at = 0; at < offsets.length; at += WAIT_LIMITS.relatives)
+    pages.push(
+      queueOperation(kafka, 'tree', { topic }, { partition, offsets: offsets.slice(at, at + WAIT_LIMITS.relatives) }),
+    );
+  return (await Promise.all(pages)).flat();
+}
+
+export async function readTreeNode(kafka: KafkaClient, place: Place): Promise<TreeNode> {
+  return (await readTreeNodes(kafka, place, [place.offset]))[0] as TreeNode;
 }

@@ -207,6 +207,21 @@ it('sends the calls of one turn together, and gets jobs that exceed one response
     expect((await run(large.map((each) => queue.get(each)))).map(({ message }) => message.value[0])).toEqual(range(7));
   }));
 
+it('gets parents and children in shared requests', () =>
+  withClient({}, async ({ client, run }) => {
+    const [parents, work] = await run([client.queue('parents'), client.queue('work')]);
+    await run(parents.sendBulk(range(20).map((value) => ({ value }))));
+    const jobs = await run(parents.receive({ max: 20, wait: 1000 }));
+    const childrenOf = (job) => range(10).map(() => ({ queue: work, value: job.id }));
+    await run(jobs.map((job) => job.waitFor(job.id, childrenOf(job))));
+    const children = (await run(work.list({ max: 200 }))).jobs;
+    const on = vi.spyOn(KafkaClient.prototype, 'on').mockClear();
+    const stages = (await run(jobs.map(({ id }) => parents.get(id)))).map(({ stage }) => stage);
+    expect([stages, on.mock.calls.length]).toEqual([jobs.map(({ id }) => id), 2]);
+    const above = (await run(children.map(({ id }) => work.get(id)))).map(({ parent }) => parent);
+    expect([above, on.mock.calls.length]).toEqual([children.map(({ message }) => message.text()), 5]);
+  }));
+
 it("does not hold up a client's other calls with a slow one", () =>
   withClient({}, async ({ cluster, client, run }) => {
     const queue = await run(client.queue('q'));

@@ -9,7 +9,7 @@ import { MESSAGE_BATCH_MAX } from '../../../kafka-wire/index.ts';
 import { decodeReport, DEFAULT_RESULTS_MS, readErrors } from '../../../message/index.ts';
 import { ClientError } from '../../client-error.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
-import { readTreeNode } from '../../queue/child-requests.ts';
+import { readTreeNodes } from '../../queue/child-requests.ts';
 import { applyConfigs } from '../../queue/declare.ts';
 import { getJobs } from '../../queue/job-requests.ts';
 import type { FoundJob } from '../../queue/job-requests.ts';
@@ -80,7 +80,11 @@ export async function getPlacedJobs(
     const { topicId, messages } = await getJobs(kafka, source, partition, offsets.slice(jobs.length));
     if (messages.length === 0) throw new ClientError('protocol', 'empty MessageGet response');
     const inTrees = messages.filter(({ isInTree }) => isInTree);
-    const nodes = await Promise.all(inTrees.map(({ offset }) => readTreeNode(kafka, { ...source, partition, offset })));
+    const nodes = await readTreeNodes(
+      kafka,
+      { ...source, partition },
+      inTrees.map(({ offset }) => offset),
+    );
     const nodeOf = new Map(inTrees.map((found, at) => [found, nodes[at]]));
     for (const found of messages) {
       const { parent = null, wait = null } = nodeOf.get(found) ?? {};

@@ -1,4 +1,4 @@
-/** The operations of child jobs: `children` pages through a parent's children, and `tree` says where a job stands among its relatives. */
+/** The operations of child jobs: `children` pages through a parent's children, and `tree` says where jobs stand among their relatives. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import { WAIT_LIMITS } from '../../../message/index.ts';
 import type { AttemptError, FailurePolicy } from '../../../message/index.ts';
@@ -48,6 +48,11 @@ export interface PageRequest extends MessageId {
   readonly token?: number | undefined;
   readonly from: number;
   readonly withResults: boolean;
+}
+
+export interface TreeRequest {
+  readonly partition: number;
+  readonly offsets: readonly number[];
 }
 
 const LOST = { state: 'failed', cause: 'lost', attempts: 0, errors: [], result: null } as const;
@@ -155,30 +160,48 @@ export const children: Operation<PageRequest, ChildPage, NodeChildren> = {
   audit: null,
 };
 
-export const tree: Operation<MessageId, TreeNode, NodeChildren> = {
-  fields: { partition: Number.isSafeInteger, offset: Number.isSafeInteger },
-  permission: { topic: 'read', withoutVhostGrants: true },
-  check: checkJob,
+async function treeNode(
+  call: Call,
+  { partition, offset }: MessageId,
   service: NodeChildren,
-  async run(call, { partition, offset }, service) {
-    const caller = partitionOf(call, partition);
-    const found = await service.relatives(caller, { offset });
-    if (found.kind === 'error') return found;
-    const { wait, deadline, parent: above } = found.value;
-    const parent = above && `${above.topic}:${above.partition}:${above.offset}`;
-    if (wait === null) return ok({ parent, wait });
-    const { stage, onFailure, batches, order } = wait;
-    const answers = await Promise.all(
-      batches.map((batch) => askClaim(call.context, service.calls, { caller, offset }, wait, batch)),
+): Promise<Result<TreeNode>> {
+  const caller = partitionOf(call, partition);
+  const found = await service.relatives(caller, { offset });
+  if (found.kind === 'error') return found;
+  const { wait, deadline, parent: above } = found.value;
+  const parent = above && `${above.topic}:${above.partition}:${above.offset}`;
+  if (wait === null) return ok({ parent, wait });
+  const { stage, onFailure, batches, order } = wait;
+  const answers = await Promise.all(
+    batches.map((batch) => askClaim(call.context, service.calls, { caller, offset }, wait, batch)),
+  );
+  const sum = (field: 'unfinished' | 'completed'): number =>
+    answers.reduce((all, answer) => all + (answer === 'missing' ? 0 : (answer?.[field] ?? 0)), 0);
+  const [total, unfinished, completed] = [order.length, sum('unfinished'), sum('completed')];
+  const counts = answers.includes(null)
+    ? null
+    : { total, unfinished, completed, failed: total - unfinished - completed };
+  const queues = [...new Set(batches.map(({ topic }) => topic))];
+  return ok({ parent, wait: { stage, onFailure, deadline, queues, children: counts } });
+}
+
+/** One node for each offset. */
+export const tree: Operation<TreeRequest, readonly TreeNode[], NodeChildren> = {
+  fields: {
+    partition: Number.isSafeInteger,
+    offsets: (offsets) => Array.isArray(offsets) && offsets.every(Number.isSafeInteger),
+  },
+  permission: { topic: 'read', withoutVhostGrants: true },
+  check: (call, { partition, offsets }) =>
+    notWithin('the number of jobs', offsets.length, 1, WAIT_LIMITS.relatives) ??
+    offsets.map((offset) => checkJob(call, { partition, offset })).find(Boolean) ??
+    null,
+  service: NodeChildren,
+  async run(call, { partition, offsets }, service) {
+    const nodes = await Promise.all(offsets.map((offset) => treeNode(call, { partition, offset }, service)));
+    return (
+      nodes.find((node) => node.kind === 'error') ?? ok(nodes.flatMap((node) => (node.kind === 'ok' ? node.value : [])))
     );
-    const sum = (field: 'unfinished' | 'completed'): number =>
-      answers.reduce((all, answer) => all + (answer === 'missing' ? 0 : (answer?.[field] ?? 0)), 0);
-    const [total, unfinished, completed] = [order.length, sum('unfinished'), sum('completed')];
-    const counts = answers.includes(null)
-      ? null
-      : { total, unfinished, completed, failed: total - unfinished - completed };
-    const queues = [...new Set(batches.map(({ topic }) => topic))];
-    return ok({ parent, wait: { stage, onFailure, deadline, queues, children: counts } });
   },
   audit: null,
 };

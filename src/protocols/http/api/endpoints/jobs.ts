@@ -1,11 +1,12 @@
 /** Endpoints for jobs: one job by its id, its changes, a list, and the failed ones grouped by error. */
 import { Type } from '@sinclair/typebox';
+import type { TreeNode } from '../../../../client/index.ts';
 import { decodeReport, LISTED_STATES } from '../../../../message/index.ts';
 import { FAILURE_SAMPLE, FAILURE_STATES, groupFailures, reportJson, walkTree } from '../../../../operations/index.ts';
 import type { SampledMessage, TreeReader } from '../../../../operations/index.ts';
 import { deadLetterQueuesOf } from '../../../../operations/queue-state/index.ts';
 import type { Operations } from '../../../../queue/operations/index.ts';
-import { ok, payloadBytes } from '../../../../queue/service/index.ts';
+import { mapResult, ok, payloadBytes } from '../../../../queue/service/index.ts';
 import type { Job as FoundJob, MessageId as Position, Result, Source } from '../../../../queue/service/index.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
@@ -101,12 +102,17 @@ const tree = endpoint({
     const [operations, source] = [await operationsOf(call), { topic: call.param('topic') }];
     const position = await positionOf(operations, source, call.query);
     const orNull = <Value>(result: Result<Value>): Value | null => (result.kind === 'ok' ? result.value : null);
+    const nodeAt = async (topic: string, { partition, offset }: typeof position): Promise<Result<TreeNode>> =>
+      mapResult(
+        await operations.run('tree', { topic }, { partition, offsets: [offset] }),
+        ([node]) => node as TreeNode,
+      );
     const reader: TreeReader = {
-      node: ({ topic, ...place }) => operations.run('tree', { topic }, place).then(orNull),
+      node: ({ topic, ...place }) => nodeAt(topic, place).then(orNull),
       children: ({ topic, ...place }, from) =>
         operations.run('children', { topic }, { ...place, from, withResults: false }).then(orNull),
     };
-    const root = valueOf(await operations.run('tree', source, position));
+    const root = valueOf(await nodeAt(source.topic, position));
     return walkTree(reader, `${source.topic}:${position.partition}:${position.offset}`, root);
   },
 });
