@@ -11,6 +11,7 @@
  * Time stands still unless `until`, `pass` or `stop` runs it: a promise of this world settles only inside them. One seed is
  * one run; `hash()` proves it. While it runs, the cluster's own invariants are checked after every event.
  */
+import { checkOptions } from '../../src/client/api/arguments.ts';
 import { assert } from '../../raft/index.ts';
 import { AdminClient, Consumer, openClient, Producer } from '../../src/client/index.ts';
 import type {
@@ -140,7 +141,9 @@ export class TestCluster {
   }
 
   /** The client of `flotilla/client`, on a machine of its own. Errors that are retried go only to `onError`. */
-  connect({ onError, rack }: { readonly onError?: ErrorListener } & InRack = {}): Client {
+  connect(options: { readonly onError?: ErrorListener } & InRack = {}): Client {
+    checkOptions('connect', options, ['onError', 'rack']);
+    const { onError, rack } = options;
     return openClient(this.client({ strictTimeouts: true, rack }), onError ?? (() => undefined));
   }
 

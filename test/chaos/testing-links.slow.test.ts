@@ -53,6 +53,7 @@ it('a client shares the bandwidth of its rack, and its bytes are counted', async
   expect(cluster.sentBytes('far', 'b') - before).toBeGreaterThan(200_000);
   expect(() => cluster.sentBytes('a', 'b')).toThrow('there is no link between the racks a and b');
   expect(() => cluster.connect({ rack: 'moon' })).toThrow('unknown rack "moon"; the nodes are in a, b, far');
+  expect(() => cluster.connect({ timeout: '1s' })).toThrow('connect has no option "timeout"');
 });
 
 it.each([
