@@ -104,7 +104,9 @@ describe('a partition queue', () => {
     const first = queue.take(1, 1, null);
     if (first) queue.fail(first, failure);
     expect(queue.expireSent(1001).map(({ number }) => number)).toEqual([0]);
-    expect(queue.expireUnsent(1001).map(({ record }) => String(record.value))).toEqual(['1']);
+    expect(
+      queue.expireUnsent(1001).flatMap(({ records }) => records.map(({ record }) => String(record.value))),
+    ).toEqual(['1']);
     expect(queue.idle).toBe(false);
   });
 

@@ -65,6 +65,7 @@ test('fields that a version lacks decode to their defaults', () => {
     allowAutoTopicCreation: true,
     includeClusterAuthorizedOperations: false,
     includeTopicAuthorizedOperations: false,
+    includeRestoredFrom: false,
   });
 });
 

@@ -27,6 +27,7 @@ it.each([
     schedule: () => undefined,
     isClosed: () => false,
     holds: () => true,
+    mayAddHeaders: () => false,
     onSent() {},
     giveBack: (receipts) => returned.push(...receipts),
   });
