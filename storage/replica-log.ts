@@ -181,6 +181,11 @@ export interface ReadLimit {
   readonly atLeastOne: boolean;
   /** A read that begins in a hole rejects with `RangeDamaged`. By default it waits for the repair. */
   readonly failsAtHole?: boolean;
+  /**
+   * A read that a full disk refuses is repeated until it succeeds. By default it rejects, and the log stays online, so a reader
+   * that nobody would start again must set this.
+   */
+  readonly waitsForSpace?: boolean;
 }
 
 /** An aborted transaction, from its producer's first record to its marker. */

@@ -1,6 +1,6 @@
 /** The options of `flotilla/log`, and the interface on which the log API, the state machine and the admin calls are built. */
 import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
-import type { Store } from '../../storage/index.ts';
+import type { ReadLimit, Store } from '../../storage/index.ts';
 import type {
   Endpoint,
   LogFields,
@@ -217,8 +217,12 @@ export interface Group {
    * The next committed batches, about 1 MiB at most, beginning with the one that holds `from`. Waits, without a timeout, until there
    * is one. Null: the log starts above `from`, so continue from the snapshot.
    * At a hole it rejects as `timeout`, or as `damaged` if no member has a copy. Neither stops the group.
+   * Nor does `disk-full`, which `waitsForSpace` avoids.
    */
-  read(from: number, options?: CallOptions): Promise<readonly CommittedBatch[] | null>;
+  read(
+    from: number,
+    options?: CallOptions & Pick<ReadLimit, 'waitsForSpace'>,
+  ): Promise<readonly CommittedBatch[] | null>;
 
   /** The newest snapshot, written here or received. Null: there is none, and the log starts at 0. */
   openSnapshot(): Promise<StoredSnapshot | null>;

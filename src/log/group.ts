@@ -1,8 +1,8 @@
 /** This node's replica of one embedded log: it connects the Raft replica to the ledger, the pending calls and the snapshots. */
 import { byteCount, millis, offset as toOffset, present, termBefore } from '../../raft/index.ts';
 import type { ByteCount, GroupConfig, NodeId, SnapshotMeta, Voter } from '../../raft/index.ts';
-import { RangeDamaged } from '../../storage/index.ts';
-import type { SnapshotFiles } from '../../storage/index.ts';
+import { failureOf, RangeDamaged } from '../../storage/index.ts';
+import type { ReadLimit, SnapshotFiles } from '../../storage/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
 import { readSnapshotChunk, Replica, resetLog } from '../replication/replica/index.ts';
 import type { Notice, Replicas, TurnQueue } from '../replication/replica/index.ts';
@@ -250,10 +250,11 @@ export class ReplicatedGroup implements Group {
 
   async read(
     from: number,
-    options: CallOptions = {},
+    options: CallOptions & Pick<ReadLimit, 'waitsForSpace'> = {},
     bytesMax = READ_BYTES,
   ): Promise<readonly CommittedBatch[] | null> {
     const { log } = this.replica;
+    const { waitsForSpace = false } = options;
     for (;;) {
       this.#admit(options, false);
       if (from < log.logStart) return null;
@@ -263,7 +264,7 @@ export class ReplicatedGroup implements Group {
         );
         continue;
       }
-      const limit = { end: toOffset(this.#committed), bytesMax: byteCount(bytesMax), atLeastOne: true };
+      const limit = { end: toOffset(this.#committed), bytesMax: byteCount(bytesMax), atLeastOne: true, waitsForSpace };
       const reading = this.repair.read(toOffset(from), limit, options.signal);
       // The log may be trimmed or reset under a read from disk.
       const run =
@@ -295,7 +296,7 @@ export class ReplicatedGroup implements Group {
 
   #onReadError(from: number, error: unknown): null {
     if (from < this.replica.log.logStart) return null;
-    if (error instanceof LogError) throw error;
+    if (error instanceof LogError || failureOf(error)?.kind === 'full') throw storageError(error);
     return this.#stopOn(error);
   }
 

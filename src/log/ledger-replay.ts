@@ -41,7 +41,7 @@ export class LedgerReplay {
     while (!this.isDone) {
       const moves = this.#moves;
       const run = await guard.wait(
-        log.read(offset(this.end), { end: log.logEnd, bytesMax: READ_BYTES, atLeastOne: true }),
+        log.read(offset(this.end), { end: log.logEnd, bytesMax: READ_BYTES, atLeastOne: true, waitsForSpace: true }),
       );
       if (moves === this.#moves) {
         for (const bytes of batchesOf(run)) this.#ledger.append({ position: positionOf(bytes), bytes });

@@ -55,6 +55,7 @@ import { LogHealth } from './log-health.ts';
 import { LogPipeline } from './write/log-pipeline.ts';
 import type { LogStep } from './write/log-pipeline.ts';
 import { LogReader } from './read/log-reader.ts';
+import { SpaceWaits } from './read/space-waits.ts';
 import { applyOperation, invalidOperation, reaches, wipedTo, withoutLost } from './log-state.ts';
 import type { LogFacts, LogOperation } from './log-state.ts';
 import { termBefore } from '../segment/batch-place.ts';
@@ -76,6 +77,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   readonly #environment: LogEnvironment;
   readonly #tail: Tail;
   readonly #reader: LogReader;
+  #spaceWaits: SpaceWaits | null = null;
   readonly #states: SavedStates;
   #record: GroupRecord;
   #facts: LogFacts;
@@ -316,7 +318,11 @@ export class DiskLog implements ReplicaLog, HostedLog {
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun> {
     if (!this.isChecked) return this.check().then(() => this.read(from, limit));
     const failed = this.health.offlineError();
-    return failed === null ? this.#reader.read(from, limit) : Promise.reject(failed);
+    if (failed !== null) return Promise.reject(failed);
+    const read = this.#reader.read(from, limit);
+    if (limit.waitsForSpace !== true || !(read instanceof Promise)) return read;
+    this.#spaceWaits ??= new SpaceWaits(this.#environment.clock, () => this.unusable());
+    return this.#spaceWaits.retry(read, () => this.#reader.read(from, limit));
   }
 
   readPart(place: BatchPlace, from: number, length: number): Buffer | Promise<Buffer | null> | null {
@@ -554,6 +560,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
   stop(): Promise<void> {
     this.#closed = true;
     this.holes.wake();
+    this.#spaceWaits?.wake();
     this.#environment.tails.forget(this.#tail);
     const stopped = this.pipeline.stop();
     const checked = this.#checking?.then(() => stopped) ?? stopped;

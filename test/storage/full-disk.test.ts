@@ -214,3 +214,36 @@ it.each([
   await rig.persist(log, { append: [makeBatch(12, 1)] });
   expect(await rig.readAll(log)).toHaveLength(13);
 });
+
+describe('a read that waits for space', () => {
+  async function waitingRead() {
+    const rig = new StoreRig('read waits for space');
+    const first = await rig.open();
+    const written = await rig.openLog(first, { segmentBytesMax: 300 });
+    for (let base = 0; base < 12; base += 1) await rig.persist(written, { append: [makeBatch(base, 1)] });
+    await rig.run(first.close());
+    rig.kill();
+    const store = await rig.open({ openFilesMax: 1 });
+    const log = await rig.openLog(store, { segmentBytesMax: 300 });
+    const mend = rig.machine.disk.inject({ operation: 'open', path: /\.log$/, error: 'full', times: Infinity });
+    const limit = { end: log.logEnd, bytesMax: 1, atLeastOne: true, waitsForSpace: true };
+    const read = Promise.allSettled([log.read(0, limit)]);
+    expect(await endsWithin(rig, 3500, read)).toBe(false);
+    return { rig, store, mend, read };
+  }
+
+  it('returns its batches when there is space', async () => {
+    const { rig, mend, read } = await waitingRead();
+    mend();
+    expect(await endsWithin(rig, 1500, read)).toBe(true);
+    expect(await read).toMatchObject([{ value: { positions: [{ base: 0 }] } }]);
+  });
+
+  it('rejects when the store closes', async () => {
+    const { rig, store, mend, read } = await waitingRead();
+    mend();
+    await rig.run(store.close());
+    expect(await endsWithin(rig, 1, read)).toBe(true);
+    expect(await read).toMatchObject([{ reason: { failure: { reason: 'the log is closed' } } }]);
+  });
+});

@@ -107,6 +107,7 @@ export class MetadataMachine {
         end: this.#target,
         bytesMax: READ_BYTES,
         atLeastOne: true,
+        waitsForSpace: true,
       });
       if (!(run instanceof Promise) && !this.#isLarge(run)) {
         if (!this.apply(run)) return;

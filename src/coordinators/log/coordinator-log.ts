@@ -82,7 +82,8 @@ export function coordinatorLog(partition: Partition, term: Term, termStart: Offs
   async function* readCommitted(from: Offset, to: Offset): AsyncIterable<RecordRun> {
     let at = from;
     while (at < to) {
-      const run = await partition.replica.log.read(at, { end: to, bytesMax: READ_BYTES, atLeastOne: true });
+      const limit = { end: to, bytesMax: READ_BYTES, atLeastOne: true, waitsForSpace: true };
+      const run = await partition.replica.log.read(at, limit);
       const bytes = run.buffers.length === 1 ? (run.buffers[0] ?? Buffer.alloc(0)) : Buffer.concat(run.buffers);
       let position = 0;
       for (const { bytes: size } of run.positions) {

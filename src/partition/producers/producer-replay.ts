@@ -10,8 +10,8 @@
 import { byteCount, offset, present, termBefore } from '../../../raft/index.ts';
 import type { LogPosition, NodeId, Offset } from '../../../raft/index.ts';
 import { readBatchHeader } from '../../../storage/batch/index.ts';
-import { batchesOf, covers, RangeDamaged } from '../../../storage/index.ts';
-import type { BatchRun, Hole, OffsetRange, PrefixState } from '../../../storage/index.ts';
+import { batchesOf, covers, failureOf, RangeDamaged } from '../../../storage/index.ts';
+import type { BatchRun, Hole, OffsetRange, PrefixState, ReadLimit } from '../../../storage/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import { RetryDelay } from '../../platform/ports/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
@@ -37,7 +37,7 @@ export interface ReplayHooks {
   readonly now: () => number;
   readonly highWatermark: () => Offset;
   readonly peers: () => ProducerPeers | null;
-  /** It waits for more than the local disk; null: no longer. */
+  /** It waits for a repair, another node or disk space; null: no longer. */
   readonly onBlocked: (reason: string | null) => void;
   /** The state has been set to that of the log start, and is not stored yet. */
   readonly onNewStart: () => void;
@@ -182,9 +182,18 @@ export class ProducerReplay {
 
   #read(from: Offset, end: Offset): Promise<BatchRun | RangeDamaged> {
     const limit = { end, bytesMax: READ_BYTES, atLeastOne: true, failsAtHole: true };
-    return Promise.resolve(this.#replica.log.read(from, limit)).then(undefined, (error: unknown) => {
+    return this.#readWith(from, limit);
+  }
+
+  #readWith(from: Offset, limit: ReadLimit): Promise<BatchRun | RangeDamaged> {
+    return Promise.resolve(this.#replica.log.read(from, limit)).then(undefined, async (error: unknown) => {
       if (error instanceof RangeDamaged) return error;
-      throw error;
+      if (this.#isStopped || failureOf(error)?.kind !== 'full') throw error;
+      // Requests get a retriable error instead of waiting too.
+      this.#hooks.onBlocked('the producer state cannot be read while the disk is full');
+      const run = await this.#readWith(from, { ...limit, waitsForSpace: true });
+      if (!this.#isStopped) this.#hooks.onBlocked(null);
+      return run;
     });
   }
 

@@ -4,7 +4,7 @@
  *
  * ```
  *  opened, cut ─▶ rebuilding ──covers the log end──▶ ready ──cut──▶ rebuilding …
- *                     ├── a hole, or no start state ──▶ blocked ──▶ rebuilding
+ *                     ├── a hole, a full disk, or no start state ──▶ blocked ──▶ rebuilding
  *                     └── the log cannot be read ──▶ failed ──cut──▶ rebuilding …
  * ```
  *
@@ -89,7 +89,7 @@ export class ProducerTracker {
     return this.#phase === 'failed';
   }
 
-  /** Why the rebuild waits for a repair or for another node; null if it does not. */
+  /** Why the rebuild waits for a repair, another node or disk space; null if it does not. */
   get blockedBy(): string | null {
     return this.#blockedBy;
   }

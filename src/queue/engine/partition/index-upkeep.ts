@@ -139,7 +139,13 @@ export class IndexUpkeep {
     const { partition, state } = this.#host;
     const { log } = partition.replica;
     if (location < log.logStart) return false;
-    const limit = { end: toOffset(state.end), bytesMax: READ_BYTES, atLeastOne: true, failsAtHole: true };
+    const limit = {
+      end: toOffset(state.end),
+      bytesMax: READ_BYTES,
+      atLeastOne: true,
+      failsAtHole: true,
+      waitsForSpace: true,
+    };
     try {
       const run = await log.read(toOffset(location), limit);
       this.#batches.clear();

@@ -308,7 +308,13 @@ export class MessageReader {
     const sequential = isNear(base - this.#readEnd) || this.#isStreaming(base);
     const ahead = Math.min(2 * this.#readBytes, READ_BYTES_MAX, Math.floor(this.#caches.messages.shareBytes));
     this.#readBytes = Math.max(sequential ? ahead : 0, READ_BYTES_MIN);
-    const limit = { end: this.#log.logEnd, bytesMax: byteCount(this.#readBytes), atLeastOne: true, failsAtHole: true };
+    const limit = {
+      end: this.#log.logEnd,
+      bytesMax: byteCount(this.#readBytes),
+      atLeastOne: true,
+      failsAtHole: true,
+      waitsForSpace: true,
+    };
     const read = this.#log.read(toOffset(base), limit);
     if (!(read instanceof Promise)) return this.#keep(base, read, false);
     const reading = read.then(

@@ -776,6 +776,7 @@ export class QueuePartition implements QueueHooks {
         bytesMax: byteCount(loaded.readBytes),
         atLeastOne: true,
         failsAtHole: lagging !== null,
+        waitsForSpace: true,
       };
       const read = replica.log.read(toOffset(from), limit);
       if (read instanceof Promise) this.#applyLater(loaded, read, from, lagging);

@@ -44,7 +44,8 @@ function leavesUnsealed(batch: Uint8Array): boolean | null {
 export async function endsUnsealed({ replica: { log } }: Partition, isWanted: () => boolean): Promise<boolean> {
   for (let end: number = log.logEnd; isWanted();) {
     if (end <= log.logStart) return true;
-    const run = await log.read(toOffset(end - 1), { end: toOffset(end), bytesMax: byteCount(1), atLeastOne: true });
+    const limit = { end: toOffset(end), bytesMax: byteCount(1), atLeastOne: true, waitsForSpace: true };
+    const run = await log.read(toOffset(end - 1), limit);
     const [batch] = batchesOf(run);
     const verdict = batch === undefined ? false : leavesUnsealed(batch);
     if (batch !== undefined) end = readBatchHeader(batch).baseOffset;
