@@ -18,7 +18,7 @@ import type {
   Settlement,
 } from './partition-log.ts';
 
-const READ_BYTES = byteCount(1 << 20);
+const READ_LIMIT = { bytesMax: byteCount(1 << 20), atLeastOne: true, waitsForSpace: true };
 
 function refusalOf(outcome: ProduceOutcome): AppendRefusal {
   if (outcome.kind === 'not-leader') return 'not-leader';
@@ -82,8 +82,7 @@ export function coordinatorLog(partition: Partition, term: Term, termStart: Offs
   async function* readCommitted(from: Offset, to: Offset): AsyncIterable<RecordRun> {
     let at = from;
     while (at < to) {
-      const limit = { end: to, bytesMax: READ_BYTES, atLeastOne: true, waitsForSpace: true };
-      const run = await partition.replica.log.read(at, limit);
+      const run = await partition.replica.log.read(at, { ...READ_LIMIT, end: to });
       const bytes = run.buffers.length === 1 ? (run.buffers[0] ?? Buffer.alloc(0)) : Buffer.concat(run.buffers);
       let position = 0;
       for (const { bytes: size } of run.positions) {
