@@ -7,6 +7,7 @@ import { failureOf } from '../log-failed.ts';
 /** A timer, because a read may succeed while writes still find no space. */
 const RETRY_MS = millis(1000);
 
+/** One per log, which calls `wake` when it stops. */
 export class SpaceWaits {
   readonly #clock: Clock;
   readonly #unusable: () => Error | null;
