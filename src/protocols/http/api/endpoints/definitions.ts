@@ -11,6 +11,7 @@ import {
   invalidAcl,
   invalidKeyAcl,
   QUEUE_MODE,
+  RESTORED_FROM,
   topicReplicationFactor,
   TRANSIENT,
   unmatchedPrincipal,
@@ -76,7 +77,9 @@ const exportAll = endpoint({
       return Object.fromEntries(sorted(configs));
     };
     const topics = sorted(topicsByName).filter(([, { internal }]) => !internal);
-    const ofCluster = configsOf('cluster', CLUSTER_RESOURCE, clusterConfigs);
+    // A cluster that imported it would attract the clients of one whose data it lacks.
+    const portable = new Map([...clusterConfigs].filter(([key]) => key !== RESTORED_FROM));
+    const ofCluster = configsOf('cluster', CLUSTER_RESOURCE, portable);
     const items = mapRows(topics, ([name, topic]) => ({
       name,
       partitions: topic.partitions.length,
