@@ -87,7 +87,8 @@ export class Side {
 async function stateOf(queue: Queue): Promise<unknown> {
   const [jobs, counts, ...found] = await Promise.all([
     queue.peek({ max: 100 }),
-    queue.counts(),
+    // The last release has no waiting jobs, and no field for them.
+    queue.counts().then((counted) => ({ waiting: 0, ...counted })),
     ...JOB_IDS.map((jobId) => queue.get({ jobId })),
   ]);
   return {
