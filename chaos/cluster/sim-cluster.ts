@@ -23,7 +23,7 @@ import { preloadProtocols } from '../../src/node/protocol-servers.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { Ports } from '../../src/platform/ports/index.ts';
 import { LifeEnded } from '../sim/index.ts';
-import type { Machine } from '../sim/index.ts';
+import type { Machine, SimStore } from '../sim/index.ts';
 import { framedHttp2 } from '../wire/framed-streams.ts';
 import { SimNodes } from './sim-nodes.ts';
 import type { SimNodesOptions } from './sim-nodes.ts';
@@ -152,6 +152,13 @@ export class SimCluster extends SimNodes {
     // Only a node that has lost a disk can have old peers to listen for.
     const isFirstDisk = this.machine(number).disk.wipes === 0;
     return isFirstDisk ? { ...sized, foundingWaitMs: 0 } : sized;
+  }
+
+  /** The store that the node's `remote.storage.location` names. */
+  store(number = 1): SimStore {
+    const { store } = this.config(number);
+    assert(store !== undefined, () => `node ${number} has no remote.storage.location`);
+    return this.world.store(store.location);
   }
 
   /** Ports of a machine of its own, for a client. */

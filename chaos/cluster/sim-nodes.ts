@@ -153,9 +153,10 @@ export abstract class SimNodes {
     }
   }
 
-  /** Undoes every fault of network, disks and clocks. Dead nodes stay dead. The network heals for all clusters in the world. */
+  /** Undoes every fault of network, stores, disks and clocks. Dead nodes stay dead. The first two heal for all clusters in the world. */
   heal(): void {
     this.world.network.heal();
+    for (const store of this.world.stores()) store.heal();
     for (const number of this.#numbers) {
       const machine = this.machine(number);
       const { disk } = machine;

@@ -26,6 +26,8 @@ export type { DiskFault, DiskOperation, Latency } from './disk-faults.ts';
 export type { CrashMode } from './disk-tree.ts';
 export { LifeEnded } from './life.ts';
 export type { LifeWatch } from './event-queue.ts';
+export { SimStore } from './sim-store.ts';
+export type { SimObjects, StoreCondition, StoreFault, StoreOperation, StoreRequest } from './sim-store.ts';
 export { Trace } from './trace.ts';
 export { TrapError } from './traps.ts';
 export { SILENT_DAMAGE_KINDS } from './sim-key-value.ts';

@@ -27,6 +27,8 @@ import type { NetworkMachine, SimNetwork } from './sim-network.ts';
 import { SimPatterns } from './sim-patterns.ts';
 import { SimCron } from './sim-cron.ts';
 import { SimCrypto } from './sim-crypto.ts';
+import { SimStorePort } from './sim-store-port.ts';
+import type { SimStore } from './sim-store.ts';
 
 const LONG_PAUSE_MS = 10_000;
 const THREAD_START_MS = 30;
@@ -38,6 +40,7 @@ export interface MachineParts {
   readonly scheduler: Scheduler;
   readonly network: SimNetwork;
   readonly wallStart: number;
+  readonly store: (location: string) => SimStore;
 }
 
 /** A process that ended itself through `Host.exit`. */
@@ -68,6 +71,7 @@ export class Machine implements NetworkMachine {
   readonly #random: Random;
   readonly #scheduler: Scheduler;
   readonly #stores: SimKeyValueStores;
+  readonly #objectStore: MachineParts['store'];
   #life: Life | null = null;
   #processClock: SimClock | null = null;
   readonly #threads = new Set<Life>();
@@ -86,6 +90,7 @@ export class Machine implements NetworkMachine {
     this.clock = new MachineClock(parts.scheduler, parts.random.fork('clock').below(1_000_000), parts.wallStart);
     this.disk = new SimDisk(parts.random.fork('disk'));
     this.#network = parts.network;
+    this.#objectStore = parts.store;
     this.#stores = new SimKeyValueStores(this.disk);
   }
 
@@ -150,6 +155,7 @@ export class Machine implements NetworkMachine {
       patterns: new SimPatterns(),
       cron: new SimCron(),
       crypto: new SimCrypto(label),
+      objectStore: ({ location }) => Promise.resolve(new SimStorePort(this.#objectStore(location), life, this.name)),
       startHeartbeatThread: () =>
         new Promise((resolve) => life.schedule('event', THREAD_START_MS, () => resolve(this.#startThread(life)))),
     };

@@ -18,6 +18,10 @@ export class SimCrypto extends NodeCrypto {
     return createHash('shake256', { outputLength: count }).update(`${this.#seed}/${this.#draws}`).digest();
   }
 
+  override sha256(data: Uint8Array): Promise<Buffer> {
+    return Promise.resolve(this.hash('sha256', data));
+  }
+
   override pbkdf2(hash: HashName, password: string, salt: Uint8Array, iterations: number): Promise<Buffer> {
     return Promise.resolve(pbkdf2Sync(password, salt, iterations, HASH_BYTES[hash], hash));
   }

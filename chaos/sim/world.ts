@@ -16,6 +16,7 @@ import { checked } from '../activity.ts';
 import { LifeEnded } from './life.ts';
 import { Machine } from './machine.ts';
 import { SimNetwork } from './sim-network.ts';
+import { SimStore } from './sim-store.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trace } from './trace.ts';
 import { captureRejections } from './rejections.ts';
@@ -68,6 +69,7 @@ export class World {
   afterEvent: ((machine: number) => void) | null = null;
   readonly #wallStart: number;
   readonly #machines = new Map<string, Machine>();
+  readonly #stores = new Map<string, SimStore>();
   /** By index. */
   readonly #applications = new Map<number, Machine>();
   #failure: { readonly error: unknown } | null = null;
@@ -98,11 +100,25 @@ export class World {
         scheduler: this.scheduler,
         network: this.network,
         wallStart: this.#wallStart,
+        store: (location) => this.store(location),
       });
       this.#machines.set(name, machine);
       this.network.add(machine);
     }
     return machine;
+  }
+
+  /** The bucket or directory at that location, made when it is first asked for. Its clock follows the days that a run skips. */
+  store(location: string): SimStore {
+    const advancedMs = (): number => Math.max(0, ...this.machines().map(({ clock }) => clock.advancedMs));
+    const wallNow = (): number => Math.floor(this.#wallStart + this.now() + advancedMs());
+    const store = this.#stores.get(location) ?? new SimStore(location, wallNow);
+    this.#stores.set(location, store);
+    return store;
+  }
+
+  stores(): readonly SimStore[] {
+    return [...this.#stores.values()];
   }
 
   /** A user's handlers run in this machine's events. `Date` shows its clock there, and only real timers and sockets are trapped. */

@@ -6,7 +6,7 @@ import type { ByteCount, Millis, NodeId } from '../../raft/index.ts';
 import type { FlushPolicy } from '../../storage/index.ts';
 import { parseAddress } from '../client/index.ts';
 import type { RequiredSetting } from '../cluster/metadata/index.ts';
-import type { Endpoint } from '../platform/ports/index.ts';
+import type { Endpoint, StoreSettings } from '../platform/ports/index.ts';
 import { settingsInForce } from './read-settings.ts';
 import type { ReadSettings, SettingInForce, Settings } from './read-settings.ts';
 import type { SettingKey } from './settings.ts';
@@ -17,6 +17,7 @@ import type { SecuritySettings } from '../security/index.ts';
 import { securitySettings } from './security-settings.ts';
 import { missingSettings } from './missing-settings.ts';
 import { isLoopback } from './open-listeners.ts';
+import { storeSettings } from './store-settings.ts';
 import { allowedHosts } from './admin-access.ts';
 
 export interface VoterAddress {
@@ -71,6 +72,8 @@ export interface NodeConfig extends NodePorts {
   readonly transactions: TransactionLimits;
   readonly autoCreateTopics: boolean;
   readonly mirrorSecretsDirectory?: string | null;
+  /** The store of tiered topics. Absent: `remote.storage.location` is not set. */
+  readonly store?: StoreSettings;
   readonly metadataSnapshotBytes: number;
   readonly scrub?: { readonly intervalMs: number; readonly bytesPerSecond: number };
   /** How long a sole voter listens for old peers before it founds a cluster. Only the simulator sets it. */
@@ -311,6 +314,7 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
   const voters = given === null && join.length === 0 ? alone : parseVoters(given ?? [], problems);
   const security = securitySettings(settings, problems);
   const adminAllowedHosts = allowedHosts(settings['admin.allowed.hosts'] as readonly string[] | null, problems);
+  const store = storeSettings(text, problems);
   if (problems.length > 0) return { kind: 'invalid', problems };
   const founding = { node, voters, join, settings: settingsInForce(read), ...ports };
   return {
@@ -353,6 +357,7 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
       },
       autoCreateTopics: settings['auto.create.topics.enable'] === true,
       mirrorSecretsDirectory: text('mirror.secrets.dir'),
+      ...(store !== null && { store }),
       metadataSnapshotBytes: whole('metadata.snapshot.bytes'),
       scrub: { intervalMs: whole('log.scrub.interval.ms'), bytesPerSecond: whole('log.scrub.bytes.per.second') },
     },

@@ -7,6 +7,7 @@ import type { Setting, SettingKind } from './setting.ts';
 import { LISTENER_SETTINGS } from './listener-settings.ts';
 import { PROTOCOL_SETTINGS } from './protocols.ts';
 import { SECURITY_SETTINGS } from './security-settings.ts';
+import { STORE_SETTINGS } from './store-settings.ts';
 
 const ms = (least: number, most: number): SettingKind => ({ kind: 'whole', least, most, unit: 'ms' });
 const bytes = (least: number, most: number): Extract<SettingKind, { kind: 'whole' }> => ({
@@ -269,6 +270,8 @@ export const SETTINGS = {
     compared: 'data',
     doc: 'Default maximum size of a record batch.',
   },
+
+  ...STORE_SETTINGS,
 
   'voters.addresses.fixed': {
     kind: flag,

@@ -56,6 +56,7 @@ export function realPorts(
       patterns: new NodePatterns(),
       cron: new NodeCron(),
       crypto: new NodeCrypto(),
+      objectStore: () => Promise.reject(new Error('this build has no store clients')),
     },
     log: output,
     network,

@@ -1,4 +1,4 @@
-/** The `CryptoPort`: the primitives that authentication needs. Simulated: `chaos/sim/sim-crypto.ts`. */
+/** The `CryptoPort`: the primitives that authentication and checksums need. Simulated: `chaos/sim/sim-crypto.ts`. */
 export type HashName = 'sha256' | 'sha512';
 
 export interface TokenRules {
@@ -27,6 +27,8 @@ export interface CryptoPort {
   /** Unpredictable, unlike the `Random` port. */
   randomBytes(count: number): Buffer;
   hash(hash: HashName | 'sha1', data: Uint8Array): Buffer;
+  /** Runs off the event loop. */
+  sha256(data: Uint8Array): Promise<Buffer>;
   hmac(hash: HashName | 'sha1', key: Uint8Array | string, data: Uint8Array | string): Buffer;
   /** The result is as long as the hash. */
   pbkdf2(hash: HashName, password: string, salt: Uint8Array, iterations: number): Promise<Buffer>;

@@ -16,6 +16,31 @@ export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-por
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, isLoopback, ListenError } from './network.ts';
 export { longNow } from './long-periods.ts';
+export {
+  describeStoreError,
+  folderPrefix,
+  isBucket,
+  isStoreError,
+  listPages,
+  nullIfMissing,
+  OBJECT_BYTES_MAX,
+  StoreError,
+  storeTimeoutMs,
+  TEMPORARY_FOLDER,
+} from './object-store.ts';
+export type {
+  GetCall,
+  ListCall,
+  ObjectStore,
+  OpenStore,
+  PutCall,
+  S3Settings,
+  StoreCall,
+  StoredObject,
+  StoreErrorKind,
+  StorePage,
+  StoreSettings,
+} from './object-store.ts';
 export { Periodic } from './periodic.ts';
 export { RetryDelay, retryDelayMs } from './retry-delay.ts';
 export { sleep } from './sleep.ts';
@@ -41,6 +66,7 @@ import type { Http2 } from './http2-port.ts';
 import type { OpenWorker } from './worker-port.ts';
 import type { LogSink } from './log-sink.ts';
 import type { Network } from './network.ts';
+import type { OpenStore } from './object-store.ts';
 import type { TopicPatterns } from './topic-patterns.ts';
 import type { Tls } from './tls.ts';
 import type { CryptoPort } from './crypto-port.ts';
@@ -69,5 +95,6 @@ export interface Ports {
   readonly patterns: TopicPatterns;
   readonly cron: CronPort;
   readonly crypto: CryptoPort;
+  readonly objectStore: OpenStore;
 }
 export { limitedLog } from './limited-log.ts';

@@ -15,6 +15,10 @@ export class NodeCrypto implements CryptoPort {
     return builtin().createHash(hash).update(data).digest();
   }
 
+  async sha256(data: Uint8Array): Promise<Buffer> {
+    return Buffer.from(await builtin().subtle.digest('SHA-256', data as Uint8Array<ArrayBuffer>));
+  }
+
   hmac(hash: HashName | 'sha1', key: Uint8Array | string, data: Uint8Array | string): Buffer {
     return builtin().createHmac(hash, key).update(data).digest();
   }

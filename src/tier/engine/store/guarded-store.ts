@@ -1,0 +1,137 @@
+/**
+ * The store as the engine uses it. It adds three things to the port:
+ *
+ * - No result counts unless the location has this cluster's marker. A directory can be unmounted at any time, so it is checked
+ *   before and after every call. A bucket is checked before the first call, and after each listing and each missing object.
+ * - Each lane has its own limit of requests in flight, so that uploads and background work never hold up a reader.
+ * - After a failure, calls of the same operation wait before they are sent. Callers retry, and need no back-off of their own.
+ *
+ * A call's timeout begins when it is sent. Only its signal ends the wait before that.
+ */
+import { isBucket, isStoreError, StoreError } from '../../../platform/ports/index.ts';
+import type { ObjectStore, Ports, StoreCall, StoreSettings } from '../../../platform/ports/index.ts';
+import { Backoff } from './backoff.ts';
+import { Lane } from './lane.ts';
+import { requireMarker } from './marker.ts';
+
+export interface GuardedStoreOptions {
+  readonly ports: Pick<Ports, 'clock' | 'random' | 'objectStore'>;
+  readonly settings: StoreSettings;
+  /** From the current metadata. */
+  readonly storeId: () => string | null;
+}
+
+type Operation = 'get' | 'put' | 'list' | 'delete';
+type Request<T> = (store: ObjectStore, signal: AbortSignal) => Promise<T>;
+
+export class GuardedStore {
+  /** Downloads for clients. */
+  readonly reads: ObjectStore;
+  readonly uploads: ObjectStore;
+  /** The read-back before a trim, and a new leader's listing. */
+  readonly checks: ObjectStore;
+  /** Notices, deletion and the scrub. */
+  readonly background: ObjectStore;
+  readonly #options: GuardedStoreOptions;
+  readonly #backoffs: Readonly<Record<Operation, Backoff>>;
+  readonly #calls = new Set<AbortController>();
+  #store: Promise<ObjectStore> | null = null;
+  /** The store id whose marker was there when it was last read. */
+  #confirmed: string | null = null;
+  #isClosed = false;
+
+  constructor(options: GuardedStoreOptions) {
+    this.#options = options;
+    const ports = { clock: options.ports.clock, random: options.ports.random.fork('store backoff') };
+    const backoff = (): Backoff => new Backoff(ports);
+    this.#backoffs = { get: backoff(), put: backoff(), list: backoff(), delete: backoff() };
+    this.reads = this.#through(new Lane(16));
+    this.uploads = this.#through(new Lane(8));
+    this.checks = this.#through(new Lane(8));
+    this.background = this.#through(new Lane(4));
+  }
+
+  /** Every call, now and later, fails as `cancelled`. */
+  close(): void {
+    this.#isClosed = true;
+    for (const call of this.#calls) call.abort();
+  }
+
+  /** The store without the guard, for the probe. */
+  open(): Promise<ObjectStore> {
+    this.#store ??= this.#options.ports.objectStore(this.#options.settings).catch((error: unknown) => {
+      this.#store = null;
+      throw error;
+    });
+    return this.#store;
+  }
+
+  #through(lane: Lane): ObjectStore {
+    return {
+      location: this.#options.settings.location,
+      get: (key, call) => this.#call(lane, 'get', call, (store, signal) => store.get(key, { ...call, signal })),
+      put: (key, bytes, call = {}) =>
+        this.#call(lane, 'put', call, (store, signal) => store.put(key, bytes, { ...call, signal })),
+      list: (folder, call = {}) =>
+        this.#call(lane, 'list', call, (store, signal) => store.list(folder, { ...call, signal })),
+      delete: (key, call = {}) =>
+        this.#call(lane, 'delete', call, (store, signal) => store.delete(key, { ...call, signal })),
+    };
+  }
+
+  async #call<T>(lane: Lane, operation: Operation, call: StoreCall, request: Request<T>): Promise<T> {
+    // oxlint-disable-next-line no-restricted-globals -- only the caller and `close` abort it
+    const controller = new AbortController();
+    const abort = (): void => controller.abort();
+    if (this.#isClosed || call.signal?.aborted === true) abort();
+    call.signal?.addEventListener('abort', abort);
+    this.#calls.add(controller);
+    const hasTurn = await lane.enter(controller.signal);
+    try {
+      if (!hasTurn) throw new StoreError('cancelled', `a request to ${this.#options.settings.location} was cancelled`);
+      return await this.#paced(operation, controller.signal, request);
+    } finally {
+      if (hasTurn) lane.leave();
+      this.#calls.delete(controller);
+      call.signal?.removeEventListener('abort', abort);
+    }
+  }
+
+  async #paced<T>(operation: Operation, signal: AbortSignal, request: Request<T>): Promise<T> {
+    const backoff = this.#backoffs[operation];
+    await backoff.wait(signal);
+    try {
+      const result = await this.#marked(operation, signal, request);
+      backoff.succeeded();
+      return result;
+    } catch (error) {
+      if (!isStoreError(error, 'missing', 'too-large', 'cancelled')) backoff.failed();
+      throw error;
+    }
+  }
+
+  async #marked<T>(operation: Operation, signal: AbortSignal, request: Request<T>): Promise<T> {
+    const store = await this.open();
+    const isDirectory = !isBucket(store.location);
+    if (isDirectory || this.#confirmed === null || this.#confirmed !== this.#options.storeId())
+      await this.#confirm(store, signal);
+    const result = await request(store, signal).catch(async (error: unknown) => {
+      if (isStoreError(error, 'missing')) await this.#confirm(store, signal);
+      throw error;
+    });
+    if (isDirectory || operation === 'list') await this.#confirm(store, signal);
+    return result;
+  }
+
+  async #confirm(store: ObjectStore, signal: AbortSignal): Promise<void> {
+    const storeId = this.#options.storeId();
+    try {
+      if (storeId === null) throw new StoreError('unreachable', `the cluster does not use ${store.location} yet`);
+      await requireMarker(store, storeId, { signal });
+      this.#confirmed = storeId;
+    } catch (error) {
+      if (!signal.aborted) this.#confirmed = null;
+      throw error;
+    }
+  }
+}
