@@ -58,7 +58,7 @@ async function checkPartition(restored: Restored, partition: PartitionBackup): P
   const { topic, index, end } = partition;
   const read = await readPartition(client, topic, index, 'committed');
   const where = `the restored ${nameOf(partition)}`;
-  const logStart = target.cluster.replica(target.cluster.leader(topic, index) ?? 0, topic, index)?.logStart ?? 0;
+  const logStart = target.cluster.replica(target.cluster.leader(topic, index) ?? 0, topic, index)?.firstOffset ?? 0;
   const isTrimmed = [...(image.topicsByName.get(topic)?.configs.keys() ?? [])].some((key) =>
     key.startsWith('retention.'),
   );

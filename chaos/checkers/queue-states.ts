@@ -137,10 +137,10 @@ export class QueueStates {
     );
   }
 
-  #begin(state: PartitionState, { logStart }: Partition): SeenState {
+  #begin(state: PartitionState, { localStart }: Partition): SeenState {
     const seen = { changes: -1, steps: 0, comparedAt: -Infinity };
     this.#seen.set(state, seen);
-    if (logStart > 0 && state.applied === logStart) this.#markers.reach('queue-rebuilt-after-reclaim');
+    if (localStart > 0 && state.applied === localStart) this.#markers.reach('queue-rebuilt-after-reclaim');
     return seen;
   }
 

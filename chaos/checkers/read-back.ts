@@ -32,7 +32,7 @@ export async function readBack(
       for (const [offset, value] of values) history.noteRead(topic, partition, offset, value, 'auditor');
       history.noteReadBack(values.values());
       const leader = cluster.leader(name, partition);
-      const start = leader === null ? 0 : (cluster.replica(leader, name, partition)?.logStart ?? 0);
+      const start = leader === null ? 0 : (cluster.replica(leader, name, partition)?.firstOffset ?? 0);
       const wrong = history.starts.invalid(topic, partition, start, null);
       if (wrong !== null) violated('D1', wrong);
       const highestStart = Math.max(start, history.highestStart(topic, partition));

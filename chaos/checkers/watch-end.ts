@@ -49,7 +49,7 @@ export function lookAtEnd(
   if (history.compacted.holes > 0) markers.reach('hole-followed');
   for (const [topic, marker] of REWRITES) {
     for (const { index, leader } of cluster.image()?.topicsByName.get(topic)?.partitions ?? [])
-      if (leader !== null && (cluster.replica(leader, topic, index)?.logStart ?? 0) > 0) markers.reach(marker);
+      if (leader !== null && (cluster.replica(leader, topic, index)?.firstOffset ?? 0) > 0) markers.reach(marker);
   }
   if (generations >= MANY_GENERATIONS) markers.reach('group-rebalanced-often');
   for (const number of cluster.numbers()) lookAtDisk(markers, cluster.machine(number).disk.paths());

@@ -56,7 +56,7 @@ export function listenToPartition(markers: MarkerSink, partition: Partition, com
   const { producers } = partition;
   const rebuild = producers.rebuild.bind(producers);
   producers.rebuild = () => {
-    if (partition.logEnd > partition.logStart) markers.reach('producer-state-rebuilt');
+    if (partition.logEnd > partition.localStart) markers.reach('producer-state-rebuilt');
     rebuild();
   };
   const latest = partition.latest.bind(partition);

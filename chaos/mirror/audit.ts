@@ -108,7 +108,7 @@ export class Audit {
     const name = `${place.topic}-${place.partition}`;
     const all = await readAll(this.#targetClient, place, 'uncommitted');
     const committed = await readAll(this.#targetClient, place, 'committed');
-    const logStart = leaderOf(target, place)?.logStart ?? 0;
+    const logStart = leaderOf(target, place)?.firstOffset ?? 0;
     // The target's own writes come last, so a transaction that was left open hides them.
     clients.judgeWrites(place, committed, logStart);
     const copied = withoutLocal(all);
@@ -119,7 +119,7 @@ export class Audit {
     const compacted = place.topic === 'k';
     const compare = async (isolation: Isolation, records: Records, until: number): Promise<Records> => {
       const originals = await readAll(this.#sourceClient, place, isolation);
-      const sourceStart = leaderOf(source, place)?.logStart ?? 0;
+      const sourceStart = leaderOf(source, place)?.firstOffset ?? 0;
       if (sourceStart === 0 && logStart > 0 && place.topic !== 'r') violated('I1', `${name} starts at ${logStart}`);
       const from = Math.max(logStart, sourceStart);
       compareLogs({ name, isolation, source: originals, target: records, from, until, compacted });

@@ -79,8 +79,8 @@ const logStarts = (cluster: SimCluster): number =>
   cluster
     .nodes()
     .flatMap(({ node }) => node.queueEngine.subscriptions())
-    .filter((each) => (each.stats().oldest?.offset ?? Infinity) < each.partition.logStart)
-    .reduce((sum, { partition }) => sum + partition.logStart, 0);
+    .filter((each) => (each.stats().oldest?.offset ?? Infinity) < each.partition.localStart)
+    .reduce((sum, { partition }) => sum + partition.localStart, 0);
 
 async function untilReclaim(cluster: SimCluster): Promise<void> {
   const deadline = cluster.world.now() + BUSY_MS;

@@ -60,7 +60,7 @@ export class Site {
   }
 
   hasOffset(topic: string, offset: number | null): boolean {
-    return this.replicas(topic).some(({ logStart }) => logStart <= present(offset, 'the offset'));
+    return this.replicas(topic).some(({ firstOffset }) => firstOffset <= present(offset, 'the offset'));
   }
 
   hasTopic(name: string): boolean {

@@ -39,6 +39,8 @@ export type PartitionRefusal =
   /** The transaction's coordinator does not confirm it; `code` is the wire's, chosen by who asked. */
   | { readonly kind: 'unverified'; readonly code: number; readonly reason: string }
   | { readonly kind: 'storage'; readonly reason: string }
+  /** It needs the object store, or the tier engine, which cannot answer now. Retriable. */
+  | { readonly kind: 'tier-unavailable'; readonly reason: string }
   /** It has waited too long for the scheduler. */
   | { readonly kind: 'overloaded'; readonly reason: string }
   | { readonly kind: 'timed-out' };

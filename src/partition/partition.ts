@@ -43,6 +43,8 @@ import type { QueueHooks } from './queue-hooks.ts';
 import { readPastEmpty } from './read-past-empty.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 import type { MarkerOutcome, TransactionMarker } from './transactions/transaction-marker.ts';
+import { firstOffsetOf } from './tier-hooks.ts';
+import type { TieredLog, TierHooks } from './tier-hooks.ts';
 import { TopicTraffic } from './traffic.ts';
 
 export interface PartitionId {
@@ -82,6 +84,7 @@ export interface PartitionHooks {
   readonly producerPeers?: (id: PartitionId) => ProducerPeers;
   readonly producerMemory?: ProducerMemory;
   readonly abortMemory?: AbortMemory;
+  readonly tier?: TierHooks;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
   /** Whether it cannot commit without nodes that are low on disk space. */
@@ -127,6 +130,7 @@ export class Partition {
   /** Where this leader is to move the log start once no pin holds it back. */
   #wantedLogStart = 0;
   #toldVotersEnd = 0;
+  #tier: TieredLog | null = null;
 
   constructor(
     id: PartitionId,
@@ -196,8 +200,18 @@ export class Partition {
   get highWatermark(): Offset {
     return this.#highWatermark;
   }
-  get logStart(): Offset {
+  /** The log start that clients see. On a tiered topic it may lie below `localStart`. */
+  get firstOffset(): Offset {
+    const { logStart } = this.replica.log;
+    return this.#tier === null ? logStart : firstOffsetOf(this.#tier, logStart);
+  }
+  /** Where this replica's log begins on disk: what `raft/` and `storage/` call the log start. */
+  get localStart(): Offset {
     return this.replica.log.logStart;
+  }
+  /** As of the metadata that this node has applied. Null unless the topic is tiered. */
+  get tier(): TieredLog | null {
+    return this.#tier;
   }
   get logEnd(): Offset {
     return this.replica.log.logEnd;
@@ -223,9 +237,9 @@ export class Partition {
   get forwardPin(): Offset | null {
     // The pins above a hole are unknown until the replay has passed it, which it can once the hole is deleted.
     const { covers, holeEnd } = this.#producers;
-    if (!covers && holeEnd === null) return this.logStart;
+    if (!covers && holeEnd === null) return this.localStart;
     const { forwards } = this.#producers.state;
-    forwards.settleBelow(this.logStart);
+    forwards.settleBelow(this.localStart);
     const [oldest] = forwards.unsettled;
     return oldest === undefined ? holeEnd : toOffset(oldest.base);
   }
@@ -246,7 +260,7 @@ export class Partition {
   }
 
   onHoldReleased(): void {
-    if (this.#leading !== null && this.#wantedLogStart > this.logStart) this.advanceLogStart(this.#wantedLogStart);
+    if (this.#leading !== null && this.#wantedLogStart > this.localStart) this.advanceLogStart(this.#wantedLogStart);
   }
 
   /** At the leader: deletes the records below `to`. Stops at `forwardPin` and for a backup, and continues when they release it. */
@@ -257,7 +271,7 @@ export class Partition {
     // The source of an import has settled every batch below its log start.
     const pin = this.#settings.importing === undefined ? this.forwardPin : null;
     const allowed = Math.min(this.#wantedLogStart, pin ?? Infinity);
-    if (allowed > this.logStart) this.replica.input({ kind: 'advance-log-start', to: toOffset(allowed) });
+    if (allowed > this.localStart) this.replica.input({ kind: 'advance-log-start', to: toOffset(allowed) });
   }
 
   #isAvailable(): boolean {
@@ -275,6 +289,12 @@ export class Partition {
     const wasImporting = this.#settings.importing !== undefined;
     this.#settings = settings;
     if (wasImporting && settings.importing === undefined) this.#onImportFinished();
+  }
+
+  setTier(tier: TieredLog | null): void {
+    if (tier === this.#tier) return;
+    this.#tier = tier;
+    this.#wake();
   }
 
   /** Starts everything that must not run on a partly imported log. */
@@ -416,8 +436,8 @@ export class Partition {
 
   /** Term of the record at `position`, or of the one that will be there; null when it is not known (any more). */
   termAt(position: number): Term | null {
-    const { logStart, logEnd } = this;
-    if (position < logStart || position > logEnd) return null;
+    const { localStart, logEnd } = this;
+    if (position < localStart || position > logEnd) return null;
     if (position === logEnd) return this.#leading?.term ?? null;
     return termBefore(this.replica.core, toOffset(position + 1));
   }
@@ -439,7 +459,7 @@ export class Partition {
     if (!this.#producers.covers) return null;
     const undecided = this.#producers.state.transactions.oldestUndecided;
     if (undecided === null || undecided >= this.#highWatermark) return this.#highWatermark;
-    return toOffset(Math.max(undecided, Math.min(this.logStart, this.#highWatermark)));
+    return toOffset(Math.max(undecided, Math.min(this.firstOffset, this.#highWatermark)));
   }
 
   /**

@@ -101,7 +101,7 @@ describe('the hold of a backup', () => {
     expect(await copy(session)).toEqual(['a', 'b']);
     session.release(partitionOf(session));
     expect(await cluster.wait(trimmed)).toMatchObject([{ status: 'fulfilled' }]);
-    expect(replica().logStart).toBe(2);
+    expect(replica().firstOffset).toBe(2);
   });
 
   it('delays compaction until the backup ends', async () => {
@@ -175,7 +175,7 @@ describe('the hold of a backup', () => {
       .machine(1)
       .disk.inject({ operation: 'write', path: '/logs/t-0', error: 'full', times: Infinity });
     void Promise.allSettled([send('c')]);
-    await cluster.until(() => replica().logStart === 1, 30_000, 'the log start to move');
+    await cluster.until(() => replica().firstOffset === 1, 30_000, 'the log start to move');
     undo();
     await expect(copy(session)).rejects.toThrow(
       'offsets 0 to 0 were removed before they were copied, because node 1 ran low',

@@ -11,7 +11,7 @@ const PARTITIONS = 3;
 function starts({ cluster }: Stage, topic: string): readonly number[] {
   return Array.from({ length: PARTITIONS }, (_, index) => {
     const leader = present(cluster.leader(topic, index), 'a leader');
-    return present(cluster.replica(leader, topic, index), 'its replica').logStart;
+    return present(cluster.replica(leader, topic, index), 'its replica').firstOffset;
   });
 }
 

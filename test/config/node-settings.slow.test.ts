@@ -72,7 +72,7 @@ async function writeOldRecord({ cluster, kafka, admin }, replicas) {
   expect(cluster.replica(replicas[0], 'ledger', 0).logEnd).toBe(1);
   return async () => {
     await cluster.run(6000);
-    return cluster.replica(cluster.record('ledger', 0).leader, 'ledger', 0).logStart === 0;
+    return cluster.replica(cluster.record('ledger', 0).leader, 'ledger', 0).firstOffset === 0;
   };
 }
 

@@ -22,7 +22,7 @@ it('copies records at their offsets, follows the log start, and finds new topics
   const configs = (): object => Object.fromEntries(target.cluster.image()?.topicsByName.get('t')?.configs ?? []);
   const pinned = { 'retention.bytes': '-1', 'max.message.bytes': '1048588' };
   expect(await target.read('t')).toEqual(['1:b', '2:c']);
-  expect(target.cluster.replica(1, 'empty', 0)).toMatchObject({ logStart: 1, logEnd: 1 });
+  expect(target.cluster.replica(1, 'empty', 0)).toMatchObject({ firstOffset: 1, logEnd: 1 });
   expect(configs()).toEqual({ ...pinned, 'segment.ms': '99999', 'retention.ms': '123456789' });
   await expect(target.write('t', ['x'])).rejects.toThrow();
   const topic = { kind: 'topic', name: 't' } as const;

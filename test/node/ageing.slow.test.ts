@@ -52,9 +52,9 @@ it.each([undefined, -1])('restarts do not keep a segment open (timestamp %s)', a
   const { cluster, partition, live, produce } = await start();
   await cluster.createTopic('t');
   await live(2, '3d', () => produce('k', 'v', -1, 0, timestamp));
-  expect(partition().logStart).toBe(0);
+  expect(partition().firstOffset).toBe(0);
   await live(4, '3d', () => produce('k', 'v', -1, 0, timestamp));
-  expect(partition().logStart).toBeGreaterThanOrEqual(3);
+  expect(partition().firstOffset).toBeGreaterThanOrEqual(3);
 });
 
 it('a segment that a crash left only in the journal keeps its age', async () => {

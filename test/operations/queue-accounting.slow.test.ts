@@ -59,7 +59,7 @@ it('adds up through transactions, dead letters, a redrive, reclaim, a failover a
       await rig.publish(['x'.repeat(1000)]);
       await rig.settle(await rig.take(1), 'ack');
     }
-    await cluster.until(() => rig.leader.partition.logStart > buried.offset, 120_000, 'the log is reclaimed');
+    await cluster.until(() => rig.leader.partition.firstOffset > buried.offset, 120_000, 'the log is reclaimed');
 
     const expected = {
       ...NONE,

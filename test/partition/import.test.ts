@@ -50,7 +50,7 @@ describe('importBatches', () => {
     for (const node of [1, 2, 3]) expect(rig.stored(node).slice(3)).toEqual(tail);
     expect(new Set(rig.at(2).log.batches.map(({ bytes }) => readBatchHeader(bytes).term))).toEqual(new Set([1]));
     await run(rig, [], { logStart: far + 1 });
-    expect(rig.partitions.map(({ logStart }) => logStart)).toEqual([far + 1, far + 1, far + 1]);
+    expect(rig.partitions.map(({ firstOffset }) => firstOffset)).toEqual([far + 1, far + 1, far + 1]);
   });
 
   it('skips what it has, ignores a cut batch, and reports a lost run', async () => {

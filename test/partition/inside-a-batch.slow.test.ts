@@ -49,7 +49,7 @@ it.each(['always', 'os'])('with flush=%s', async (flush) => {
     cluster.startDead();
     await cluster.untilReady();
     await untilFull(stage);
-    expect(cluster.replica(anew, 't', 0)?.logStart).toBe(7);
+    expect(cluster.replica(anew, 't', 0)?.firstOffset).toBe(7);
     const batches = await batchesOf(stage, other);
     expect(batches).toEqual(['0..10', '10..20']);
     expect(await batchesOf(stage, anew)).toEqual(batches);

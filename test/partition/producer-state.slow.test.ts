@@ -96,7 +96,7 @@ describe('a retry of a deleted batch is recognized', () => {
       await stage.topic('t', { configs: { 'retention.ms': '1000' } });
       stage.invariants.onLogStart = () => undefined;
       await sendThree(stage);
-      await stage.cluster.until(() => replicas(stage)[0].logStart === 3, 10_000, 'retention');
+      await stage.cluster.until(() => replicas(stage)[0].firstOffset === 3, 10_000, 'retention');
       await stage.cluster.run(100);
       await restart(stage, 'powerLoss');
       expect(await send(stage, 2)).toMatchObject({ base: 2 });

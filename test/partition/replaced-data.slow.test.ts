@@ -19,7 +19,7 @@ async function restart(cluster) {
 }
 
 const hasMovedStart = (cluster, topic, index = 0) =>
-  cluster.numbers().every((node) => cluster.replica(node, topic, index).logStart > 0);
+  cluster.numbers().every((node) => cluster.replica(node, topic, index).firstOffset > 0);
 
 it('queue reclaim keeps the messages that it copied, on every replica', () =>
   story(async ({ cluster, ok, rig }) => {

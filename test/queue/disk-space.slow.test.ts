@@ -196,7 +196,7 @@ it('the reclaimer begins no copy that the reserve cannot hold, and goes on when 
   expect(rig.free(1)).toBeGreaterThan(3 * FLOOR - 200_000);
   expect(rig.waiting(1)).toEqual(['reclaim']);
   rig.leave([1], RESERVE + (1 << 20));
-  await rig.cluster.until(() => rig.led('jobs').partition.logStart > 0, 5000);
+  await rig.cluster.until(() => rig.led('jobs').partition.firstOffset > 0, 5000);
 });
 
 it('a queue that keeps results delivers nothing in the reserve, and the status says so', async () => {

@@ -111,7 +111,7 @@ export function coordinatorLog(partition: Partition, term: Term, termStart: Offs
     partition: partition.id.index,
     term,
     termStart,
-    logStart: () => partition.logStart,
+    logStart: () => partition.localStart,
     logEnd: () => partition.logEnd,
     append,
     isOpen: (transaction) => partition.producers.state.isOpen(transaction),

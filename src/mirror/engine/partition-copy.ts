@@ -106,10 +106,10 @@ export class PartitionCopy {
 
   /** Resumes at the log end, and reads the batch that the next fetch must repeat. */
   async prepareVerification(): Promise<void> {
-    const { logStart, logEnd, replica } = this.partition;
+    const { localStart, logEnd, replica } = this.partition;
     if (logEnd !== this.#next) this.#lastEpoch = -1;
     [this.#next, this.#verifiedEpoch, this.#lastBatch] = [logEnd, null, null];
-    if (logEnd <= Math.max(logStart, this.#start)) return;
+    if (logEnd <= Math.max(localStart, this.#start)) return;
     try {
       const run = await replica.log.read(offset(logEnd - 1), {
         end: logEnd,
@@ -199,8 +199,8 @@ export class PartitionCopy {
   }
 
   #checkCompaction(records: Buffer, sourceEnd: number, askedAt: number): string | null {
-    const { logStart, highWatermark, settings } = this.partition;
-    const isEmpty = this.#next <= Math.max(logStart, this.#start);
+    const { firstOffset, highWatermark, settings } = this.partition;
+    const isEmpty = this.#next <= Math.max(firstOffset, this.#start);
     this.guard.observe(sourceEnd, askedAt, isEmpty ? Infinity : highWatermark, settings.log.deleteRetentionMs);
     return isEmpty ? null : this.guard.refusal(records, this.#next, this.#owner.clock.wallNow());
   }
@@ -220,7 +220,7 @@ export class PartitionCopy {
     const end = Math.max(from, emptyUpTo, last === null ? 0 : last.baseOffset + last.lastOffsetDelta + 1);
     const logStart = Math.min(Math.max(logStartOffset, this.#start), end);
     if (end >= highWatermark) [this.caughtUpAt, this.hasCaughtUp] = [this.#owner.clock.now(), true];
-    if (records.length === 0 && end === from && logStart <= this.partition.logStart) {
+    if (records.length === 0 && end === from && logStart <= this.partition.firstOffset) {
       if (this.#uncommittedBytes === 0) this.#succeed();
       return CONTINUE;
     }

@@ -152,9 +152,9 @@ function cutEnd(partition: Partition, image: MetadataImage): Offset | null {
 }
 
 function describe(partition: Partition, end: Offset): LedPartition {
-  const { id, replica, logStart } = partition;
+  const { id, replica, firstOffset } = partition;
   const { core, term, log } = replica;
   const voters = core.config.policy === 'quorum' ? (votersOf(core) ?? []).map(({ node }) => node) : [];
   const lastTerm = termBefore(core, end) ?? 0;
-  return [id.topicId, id.index, term, logStart, end, lastTerm, isCompacted(partition), log.sizeBytes, voters];
+  return [id.topicId, id.index, term, firstOffset, end, lastTerm, isCompacted(partition), log.sizeBytes, voters];
 }

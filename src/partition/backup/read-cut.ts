@@ -83,12 +83,12 @@ function refusalOf(request: CutRead, image: MetadataImage, partition: Partition 
 /** Why this replica lacks some of the requested records; null if it has them all. */
 function lossOf(request: CutRead, image: MetadataImage, partition: Partition): string | null {
   const { from, end, lastTerm, term } = request;
-  const { logStart, logEnd, replica } = partition;
+  const { firstOffset, logEnd, replica } = partition;
   const hold = image.backups.holds.find(({ id }) => id === request.backupId);
   const unheld = hold === undefined ? 'the hold of the backup expired' : hold.liftedBecause;
   const cause = unheld ?? 'a replica had not learned of the backup';
-  if (from < logStart)
-    return `offsets ${from} to ${logStart - 1} were removed before they were copied, because ${cause}`;
+  if (from < firstOffset)
+    return `offsets ${from} to ${firstOffset - 1} were removed before they were copied, because ${cause}`;
   if (end > logEnd || termBefore(replica.core, offset(end)) !== lastTerm)
     return `the log lost committed records below offset ${end} in an unclean election`;
   // A replica that was rebuilt from a compacted leader does not know how far that was compacted.
@@ -97,7 +97,7 @@ function lossOf(request: CutRead, image: MetadataImage, partition: Partition): s
     return `the log may have been compacted past the cut, because ${cause}`;
   // Earlier reads may have copied the value of a tombstone that is gone now. The margin is for a pass that began before the cut.
   const isSlow = 2 * request.ageMs >= partition.settings.log.deleteRetentionMs;
-  if (unheld !== null && isSlow && from > logStart && isCompacted(partition))
+  if (unheld !== null && isSlow && from > firstOffset && isCompacted(partition))
     return `compaction may have removed tombstones or transaction markers before they were copied, because ${cause}`;
   return null;
 }

@@ -50,6 +50,7 @@ import { quarantineRecords } from './orphan-logs.ts';
 import { Partition } from '../partition.ts';
 import type { PartitionHooks } from '../partition.ts';
 import type { PartitionSettings } from '../partition-settings.ts';
+import type { TierHooks } from '../tier-hooks.ts';
 import { quorumStart } from '../quorum/quorum-start.ts';
 import { forceVoters, resetStep, resetTerm } from '../recovery/reset-quorum.ts';
 import { isRunning, nextState, OPENING } from './replica-stage.ts';
@@ -147,7 +148,9 @@ const ALL_TERMS = term(2 ** 31 - 1);
 export class Hosting {
   readonly traffic = new Traffic();
   readonly withheld: WithheldTopics;
+  readonly tierHooks: TierHooks = { reader: null };
   readonly #options: HostingOptions;
+  readonly #hooks: PartitionHooks;
   readonly #entries = new Map<GroupId, Entry>();
   /** Indexes of `#entries`. */
   readonly #quorum = new Set<Entry>();
@@ -168,6 +171,7 @@ export class Hosting {
 
   constructor(options: HostingOptions) {
     this.#options = options;
+    this.#hooks = { ...options.hooks, tier: this.tierHooks };
     this.withheld = new WithheldTopics(options.self, options.oldSpaceBytes, options.sink, ({ topicId, index }) =>
       this.#entries.has(partitionGroup(topicId, index)),
     );
@@ -572,7 +576,7 @@ export class Hosting {
     const image = this.#image;
     assert(image !== null, 'a log was opened without an image');
     const id = { topicId: topic.id, topic: topic.name, index: record.index };
-    const partition = new Partition(id, settings, this.#options.hooks, this.traffic.of(id.topic));
+    const partition = new Partition(id, settings, this.#hooks, this.traffic.of(id.topic));
     if (failure !== null) this.#fault(entry, partition, causeOf(failure), describeFailure(failure));
     const restarted = !created && (record.leaderTerm > 0 || log.recovered.hardState.term > 0);
     const replica = this.#options.startReplica({

@@ -13,8 +13,8 @@ const STALL_MS = 10_000;
 export function serveIndexProgress(rpc: Pick<Rpc, 'serve'>, hosting: Pick<Hosting, 'partition'>, clock: Clock): void {
   const closest = new WeakMap<Partition, { readonly lag: number; readonly at: number }>();
   const isCatchingUp = (partition: Partition): boolean => {
-    const { queueHooks, highWatermark, logStart } = partition;
-    const lag = queueHooks === null ? 0 : highWatermark - (queueHooks.indexedEnd ?? logStart);
+    const { queueHooks, highWatermark, localStart } = partition;
+    const lag = queueHooks === null ? 0 : highWatermark - (queueHooks.indexedEnd ?? localStart);
     if (lag <= LAG_MAX) {
       closest.delete(partition);
       return false;

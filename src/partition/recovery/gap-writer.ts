@@ -152,7 +152,7 @@ export class GapWriter {
 
 /** A replica that was away may end inside the gap, or have records of another term there. */
 function partInLog(partition: Partition, gap: Gap): Gap | null {
-  const from = Math.max(gap.base, partition.logStart);
+  const from = Math.max(gap.base, partition.localStart);
   const end = Math.min(gap.end, partition.logEnd, partition.endOfTerm(gap.term)?.end ?? 0);
   return from < end && partition.termAt(from) === gap.term ? { ...gap, end } : null;
 }

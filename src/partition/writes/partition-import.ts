@@ -80,7 +80,7 @@ export class PartitionImport {
       const start = toOffset(Math.min(logStart, outcome.end));
       if (start === 0 || (partition.lowWatermark() ?? -1) >= start) return done(outcome);
       partition.whenLowWatermark(start, (result) =>
-        done(result === 'reached' ? { ...outcome, logStart: partition.logStart } : partition.notServing()),
+        done(result === 'reached' ? { ...outcome, logStart: partition.firstOffset } : partition.notServing()),
       );
     };
     this.#whenWritable(owner, done, () =>
@@ -157,7 +157,7 @@ export class PartitionImport {
     this.#writes.whenReplicated(end, (refusal) => {
       if (refusal !== null) return done(refusal);
       partition.advanceLogStart(Math.min(logStart, end));
-      done({ kind: 'imported', end, logStart: partition.logStart });
+      done({ kind: 'imported', end, logStart: partition.firstOffset });
     });
   }
 }

@@ -53,7 +53,7 @@ export interface WrittenPartition {
   readonly settings: PartitionSettings;
   readonly leading: Leading | null;
   readonly highWatermark: Offset;
-  readonly logStart: Offset;
+  readonly firstOffset: Offset;
   readonly producers: ProducerTracker;
   readonly traffic: TopicTraffic;
   readonly queueHooks: QueueHooks | null;
@@ -381,7 +381,7 @@ export class PartitionWrites {
 
   #acknowledge(acks: Acknowledgement, appended: Appended, done: Done, waitsForSpace = false): void {
     const { replica, highWatermark } = this.#partition;
-    const acknowledge = (): void => done({ kind: 'acknowledged', ...appended, logStart: this.#partition.logStart });
+    const acknowledge = (): void => done({ kind: 'acknowledged', ...appended, logStart: this.#partition.firstOffset });
     const finish = (result: 'reached' | 'lost'): void => {
       const { queueHooks } = this.#partition;
       if (result === 'lost') done(this.#partition.notServing());

@@ -355,7 +355,7 @@ export class NodeView implements AdminView {
       ...hosting.deferredRole(partition),
       stage: hosting.stageOf(replica.group),
       highWatermark: partition.highWatermark,
-      logStart: partition.logStart,
+      logStart: partition.firstOffset,
       logEnd: partition.logEnd,
       bytes: replica.log.sizeBytes,
     };

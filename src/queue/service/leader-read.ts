@@ -19,7 +19,7 @@ export function storedMessage(partition: number, { offset, timestamp, key, value
 }
 
 export async function readRange(partition: Partition, options: ReadOptions): Promise<Result<RecordRange>> {
-  const from = Math.max(partition.logStart, Math.min(options.from, partition.highWatermark));
+  const from = Math.max(partition.firstOffset, Math.min(options.from, partition.highWatermark));
   let room = Math.min(options.bytesMax ?? 1 << 20, RESPONSE_BYTES_MAX);
   const view = { term: null, lastFetchedTerm: null, isolation: 'committed' } as const;
   const read = await partition.read(from, byteCount(room), true, view);

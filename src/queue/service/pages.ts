@@ -106,7 +106,7 @@ export class PageRemainders<Kept extends Pick<Page, 'bytes'> = Page> {
 
   /** Removes and returns the page that was kept for this offset. Readers that follow each other closely need a `reader` each. */
   take(partition: Partition, from: number, reader = 0): Kept | null {
-    return from < partition.logStart ? null : this.#remove(keyOf(partition, from, reader));
+    return from < partition.firstOffset ? null : this.#remove(keyOf(partition, from, reader));
   }
 
   keep(partition: Partition, from: number, page: Kept, reader = 0): void {

@@ -14,11 +14,11 @@ const TERMS_KEPT = 8;
 
 /** The newest terms of the records below `end`, newest first. */
 export function termsBelow(partition: Partition, end: number): ShareProgress['terms'] {
-  const below = toOffset(Math.max(end, partition.logStart));
+  const below = toOffset(Math.max(end, partition.firstOffset));
   const terms = [{ term: termBefore(partition.replica.core, below) ?? 0, end }];
   for (let last = terms[0]; last !== undefined && last.term > 0 && terms.length < TERMS_KEPT; last = terms.at(-1)) {
     const earlier = partition.endOfTerm(last.term - 1);
-    if (earlier === null || earlier.end <= partition.logStart) break;
+    if (earlier === null || earlier.end <= partition.firstOffset) break;
     terms.push(earlier);
   }
   return terms;
@@ -27,11 +27,11 @@ export function termsBelow(partition: Partition, end: number): ShareProgress['te
 /** The part of `progress` that is about records in this log. */
 export function fitProgress(
   progress: ShareProgress,
-  log: Pick<Partition, 'endOfTerm' | 'logStart' | 'highWatermark'>,
+  log: Pick<Partition, 'endOfTerm' | 'firstOffset' | 'highWatermark'>,
 ): Omit<ShareProgress, 'terms'> {
-  const end = Math.max(log.logStart, Math.min(sharedEnd(progress, log), log.highWatermark));
+  const end = Math.max(log.firstOffset, Math.min(sharedEnd(progress, log), log.highWatermark));
   const unfinished = progress.unfinished.flatMap(({ first, count, attempts }) => {
-    const [from, to] = [Math.max(first, log.logStart), Math.min(first + count, end)];
+    const [from, to] = [Math.max(first, log.firstOffset), Math.min(first + count, end)];
     return from < to ? [{ first: from, count: to - from, attempts }] : [];
   });
   return { end, unfinished };
@@ -53,8 +53,8 @@ export async function resetOffset(
   reset: ShareConfig['offsetReset'],
   wallNow: number,
 ): Promise<number> {
-  const { highWatermark, logStart } = partition;
-  if (reset === 'earliest') return logStart;
+  const { highWatermark, firstOffset } = partition;
+  if (reset === 'earliest') return firstOffset;
   if (reset === 'latest') return highWatermark;
   return (
     (await partition.replica.log.findTimestamp(Math.max(0, wallNow - reset), highWatermark))?.offset ?? highWatermark

@@ -67,8 +67,8 @@ export class SharePartitions {
     start: number,
   ): Promise<ManagedSharePartition> {
     if (partition === null || (await committedTerm(partition)) === null) return unmanaged('NOT_LEADER_OR_FOLLOWER');
-    const { logStart, highWatermark } = partition;
-    const bounds = { errorCode: 0, logStart, highWatermark, startOffset: -1, lag: -1 };
+    const { firstOffset, highWatermark } = partition;
+    const bounds = { errorCode: 0, logStart: firstOffset, highWatermark, startOffset: -1, lag: -1 };
     const mode = this.#modeOf(partition);
     if (mode === null) return bounds;
     const leader = await this.#options.engine.whenLeader(partition);
@@ -197,8 +197,8 @@ function committedTerm(partition: Partition): Promise<number | null> {
   );
 }
 
-function withinLog({ logStart, highWatermark }: Partition, offset: number): number {
-  return Math.max(logStart, Math.min(offset, highWatermark));
+function withinLog({ firstOffset, highWatermark }: Partition, offset: number): number {
+  return Math.max(firstOffset, Math.min(offset, highWatermark));
 }
 
 function subscribed(subscription: Subscription | 'too-many' | null): Subscription | ShareError {

@@ -49,9 +49,9 @@ it('keeps pipelined runs with gaps through a failover and a restart of all nodes
     'replicated',
   );
   for (const node of cluster.numbers()) {
-    const { replica, logStart } = cluster.replica(node, 't', 0);
+    const { replica, firstOffset } = cluster.replica(node, 't', 0);
     const { records } = await cluster.wait(readLoggedRecords(replica));
-    expect([logStart, [...records.keys()]]).toEqual([START, offsets.map((from) => from + 3)]);
+    expect([firstOffset, [...records.keys()]]).toEqual([START, offsets.map((from) => from + 3)]);
   }
 });
 

@@ -51,7 +51,7 @@ describe('consumers', () => {
     await startWorkload(stage, { ...quietWorkload(3), trimmed: 'retention', watchers: true, everyMs: 25 });
     await cluster.run(6000);
     const leader = cluster.leader('r', 0) ?? 0;
-    expect(cluster.replica(leader, 'r', 0)?.logStart).toBeGreaterThan(5);
+    expect(cluster.replica(leader, 'r', 0)?.firstOffset).toBeGreaterThan(5);
     await stage.end();
   });
 

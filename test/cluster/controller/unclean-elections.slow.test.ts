@@ -18,10 +18,10 @@ async function write(cluster: TestCluster, from: number, until: number): Promise
 /** All values of the partition, from the beginning of the leader's log on. */
 async function values(cluster: TestCluster): Promise<readonly number[]> {
   const leader = present(cluster.leader(TOPIC, 0), 'a leader');
-  const { highWatermark, logStart } = present(cluster.simulation.replica(leader, TOPIC, 0), 'its replica');
-  const consumer = cluster.consumer({ assignments: [{ topic: TOPIC, partition: 0, from: { offset: logStart } }] });
+  const { highWatermark, firstOffset } = present(cluster.simulation.replica(leader, TOPIC, 0), 'its replica');
+  const consumer = cluster.consumer({ assignments: [{ topic: TOPIC, partition: 0, from: { offset: firstOffset } }] });
   const found: number[] = [];
-  while (found.length < highWatermark - logStart)
+  while (found.length < highWatermark - firstOffset)
     for (const { records } of (await cluster.until(consumer.poll())) ?? [])
       for (const { value } of records) found.push(Number(String(value)));
   return found;

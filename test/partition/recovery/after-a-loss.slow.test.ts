@@ -46,7 +46,7 @@ it('accounts for the messages that a queue has lost', () =>
     const offsets = [];
     for (const id of 'abc') offsets.push((await run(queue.send(id.padEnd(600_000)))).offset);
     await run((await run(queue.receive({ max: 1, wait: 1000 })))[0].ack());
-    await cluster.until(() => cluster.replica(1, 'q', 0).logStart > 0, 600_000, 'the totals are logged');
+    await cluster.until(() => cluster.replica(1, 'q', 0).firstOffset > 0, 600_000, 'the totals are logged');
     await spoil(stage, 'q', [offsets[1]]);
     await accept(stage, 'q');
     await cluster.run(5000);

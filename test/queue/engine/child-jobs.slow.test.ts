@@ -31,7 +31,7 @@ it('keeps a wait and its outcomes through a failover, a restart, reclaim and a r
         await run((await run(queue.receive()))[0].ack());
       }
     await cluster.run(5000);
-    expect(cluster.replica(cluster.leader('work', 0), 'work', 0).logStart).toBeGreaterThan(10);
+    expect(cluster.replica(cluster.leader('work', 0), 'work', 0).firstOffset).toBeGreaterThan(10);
     for (const losesIndex of [false, true]) {
       for (const node of cluster.numbers()) {
         cluster.kill(node);

@@ -169,7 +169,7 @@ it.each(['queue', 'fanout'])('keeps the ids of a %s through reclaim and the loss
       await run(sender.send(Buffer.alloc(3000)));
       if (kind === 'queue') await drain(sender);
     }
-    const isReclaimed = () => cluster.numbers().every((node) => cluster.replica(node, 'q', 0).logStart > 70);
+    const isReclaimed = () => cluster.numbers().every((node) => cluster.replica(node, 'q', 0).firstOffset > 70);
     await cluster.until(isReclaimed, 600_000, 'the log is reclaimed');
     for (const node of cluster.numbers()) {
       cluster.kill(node);

@@ -87,7 +87,7 @@ it('forgets only the ids of jobs that are gone, through growth, reclaim and the 
     await cluster.run(50_000);
     expect([idCount(), (await run(queue.get({ jobId: 'quick0-0' }))).state]).toEqual([2010, 'completed']);
     await cluster.until(() => idCount() === 10, 60_000, 'the ids are forgotten');
-    await cluster.until(() => cluster.replica(1, 'q', 0).logStart > 100, 600_000, 'the log is reclaimed');
+    await cluster.until(() => cluster.replica(1, 'q', 0).firstOffset > 100, 600_000, 'the log is reclaimed');
     await run(new AdminClient(cluster.client('operator')).createPartitions('q', 3));
     cluster.kill(1);
     cluster.machine(1).damageStore('/data/queue-index');

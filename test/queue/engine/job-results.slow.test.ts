@@ -350,7 +350,7 @@ it('keeps errors and results through reclaim, a wiped replica and a failover, an
     await run(worker.stop());
     const replicas = () => cluster.numbers().map((node) => cluster.replica(node, 'q', 0));
     await cluster.until(
-      () => replicas().every(({ logStart }) => logStart > sent[20].offset),
+      () => replicas().every(({ firstOffset }) => firstOffset > sent[20].offset),
       30_000,
       'the log start moves',
     );

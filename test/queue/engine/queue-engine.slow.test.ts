@@ -137,7 +137,7 @@ it('frees the disk behind a buried message, and a wiped replica gets the whole s
     cluster.machine(follower).disk.wipe();
     cluster.startDead();
     await expectEqualReplicas(rig);
-    expect(cluster.replica(follower, 'q', 0).logStart).toBeGreaterThan(buried.offset);
+    expect(cluster.replica(follower, 'q', 0).firstOffset).toBeGreaterThan(buried.offset);
     expect(rig.queue.stats()).toMatchObject({ counts: { buried: 1, delayed: 1, ready: 0 }, finished: { acked: 61 } });
     await cluster.wait(rig.bulk('buried', 1));
     expect(await rig.take(5)).toMatchObject([
@@ -157,7 +157,7 @@ it('keeps one state per group, and counts what retention removes', async () => {
     const taken = await rig.take(5, late);
     expect(texts(taken)).toEqual(['new']);
     await rig.settle(taken, 'ack', late);
-    await cluster.until(() => rig.leader.partition.logStart > 0, 10_000, 'retention removes the messages');
+    await cluster.until(() => rig.leader.partition.firstOffset > 0, 10_000, 'retention removes the messages');
     expect([early, late].map((each) => each.stats().finished.retention)).toEqual([2, 0]);
 
     cluster.kill(rig.leaderNode);
@@ -263,7 +263,7 @@ it.each(SEEDS)('loses and repeats nothing under kills, power loss and index dama
     expect(repeated).toEqual([]);
     expect([...confirmed].filter((text) => !processed.has(text))).toEqual([]);
     expect(confirmed.size).toBeGreaterThan(150);
-    expect(rig.leader.partition.logStart).toBeGreaterThan(0);
+    expect(rig.leader.partition.firstOffset).toBeGreaterThan(0);
     await expectEqualReplicas(rig);
   });
 });
@@ -283,7 +283,7 @@ it.each([
       await cluster.run(300);
     }
     await send(2);
-    expect(rig.leader.partition.logStart).toBeGreaterThan(10);
+    expect(rig.leader.partition.firstOffset).toBeGreaterThan(10);
     cluster.startDead();
     await rig.replicaStates();
     fault(cluster, rig);

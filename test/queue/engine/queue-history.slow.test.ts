@@ -273,7 +273,7 @@ it('erases the records on every replica, and keeps what a consumer holds', () =>
     expect(await run(queue.purge({ eraseHistory: true }))).toBe(1);
     for (const node of cluster.numbers()) {
       const read = await run(cluster.node(node).node.queues.internal.read('q', 0, { from: 0, max: 9 }));
-      expect([read.value.records, cluster.replica(node, 'q', 0).logStart > 2]).toEqual([[], true]);
+      expect([read.value.records, cluster.replica(node, 'q', 0).firstOffset > 2]).toEqual([[], true]);
     }
     await run(held.retry({ delay: 0 }));
     await rebuild();

@@ -31,7 +31,7 @@ const withMessages = (kind, config, options, plot) =>
     const letters = async (from) => [...(await rig.drain(from)), ...(await rig.drain(from))].map(([id]) => id).join('');
     const expire = async () => {
       await run(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'retention.ms', value: '1000' }]));
-      await cluster.until(() => partition().logStart > at.c, 60_000, 'retention has passed the hole');
+      await cluster.until(() => partition().firstOffset > at.c, 60_000, 'retention has passed the hole');
     };
     const erase = () => run(receiver.purge({ eraseHistory: true }));
     await plot({ ...rig, sender, receiver, at, partition, letters, expire, erase });
@@ -44,7 +44,7 @@ describe.each([false, true])('with a waiting message in the hole (restart: %s)',
       await cluster.run(10_000);
       await spoil(stage, 'q', [at.b], restart);
       await (kind === 'queue' ? rig.erase() : rig.expire());
-      expect(partition().logStart).toBeGreaterThan(at.c);
+      expect(partition().firstOffset).toBeGreaterThan(at.c);
       await run(sender.send('d'));
       expect(await rig.letters(receiver)).toBe('d');
     }),
@@ -56,7 +56,7 @@ it('takes messages again after a restart once all up to the hole are finished', 
     await cluster.run(10_000);
     await spoil(stage, 'q', [at.b], true);
     await cluster.run(5000);
-    expect(partition().logStart).toBe(0);
+    expect(partition().firstOffset).toBe(0);
     await run(sender.purge());
     await run(sender.send('d'));
     expect(await letters(sender)).toBe('d');
@@ -98,7 +98,7 @@ it('erases dead letters that no list proves', () =>
       hasUnproven: true,
     });
     expect(await erase()).toBe(3);
-    expect(partition().logStart).toBeGreaterThan(at.c);
+    expect(partition().firstOffset).toBeGreaterThan(at.c);
   }));
 
 it('keeps redriven jobs that no list proves through a purge, and delivers them after the recovery', () =>
@@ -254,7 +254,7 @@ it.each(['queue', 'fanout'])('a %s deletes a lost message that waits for its dup
     await cluster.run(5000);
     expect(queueHooks.leader.dedupe.undecidedFrom()).toBe(lost);
     await (kind === 'queue' ? rig.erase() : rig.expire());
-    await cluster.until(() => partition().logStart > lost, 10_000, 'the hole is deleted');
+    await cluster.until(() => partition().firstOffset > lost, 10_000, 'the hole is deleted');
     await run(sender.send('d', { dedupeId: 'd' }));
     expect(await letters(receiver)).toBe('d');
   }),
@@ -283,7 +283,7 @@ it('erases a dead letter in a hole, forwards the others, and takes messages agai
     await cluster.run(5000);
     expect(await erase()).toBe(1);
     expect(await letters(await run(client.queue('q.dlq')))).toBe('ac');
-    expect(partition().logStart).toBeGreaterThan(at.c);
+    expect(partition().firstOffset).toBeGreaterThan(at.c);
     await run(sender.send('d'));
     expect(await letters(sender)).toBe('d');
   }));
@@ -317,7 +317,7 @@ it('gives up the hole at which an index waits for a purge with an erasure, but f
     const erased = leaderOf(stage, 'q').operations.internal.run('eraseHistory', { topic: 'q' }, {});
     expect((await run(erased)).message).toMatch(ADVICE);
     expect(await erase()).toBe(2);
-    expect(partition().logStart).toBeGreaterThan(at.c);
+    expect(partition().firstOffset).toBeGreaterThan(at.c);
     await run(sender.send('d'));
     expect(await letters(sender)).toBe('d');
   }));
@@ -350,7 +350,7 @@ describe.each(['queue', 'fanout'])('a %s frees its log, and keeps a damaged sche
       const { logEnd } = partition();
       if (kind === 'queue') await run(sender.purge({ eraseHistory: true }));
       else await run(stage.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'retention.ms', value: '1000' }]));
-      await cluster.until(() => partition().logStart >= logEnd, 60_000, 'the holes are deleted');
+      await cluster.until(() => partition().firstOffset >= logEnd, 60_000, 'the holes are deleted');
       await cluster.run(1000);
       for (const node of cluster.numbers()) cluster.replica(node, 'q', 0).queueHooks.onRewritten();
       expect(await run(sender.schedules())).toMatchObject([{ name: 'yearly' }]);

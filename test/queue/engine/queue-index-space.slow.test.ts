@@ -56,11 +56,11 @@ it('reports no rebuild when the log start passes the checkpoint of a follower', 
     cluster.kill(stopped);
     for (let round = 0; round < 40; round += 1) await work();
     await rig.publish(['kept']);
-    await cluster.until(() => rig.leader.partition.logStart > checkpointed, 20_000, 'the log start moves');
+    await cluster.until(() => rig.leader.partition.firstOffset > checkpointed, 20_000, 'the log start moves');
     await cluster.startAll();
     await cluster.run(3000);
 
-    expect(cluster.replica(stopped, 'q', 0).logStart).toBeGreaterThan(checkpointed);
+    expect(cluster.replica(stopped, 'q', 0).firstOffset).toBeGreaterThan(checkpointed);
     for (const [{ messages }] of await rig.replicaStates()) expect(messages).toHaveLength(1);
     for (const node of cluster.numbers())
       expect(cluster.machine(node).log.lines.filter((line) => line.includes('rebuilding the queue index'))).toEqual([]);

@@ -101,11 +101,11 @@ it('frees its log although senders never let the slices reach the log end', () =
     slowDown(rig.leader);
     const { partition } = rig.leader;
     const send = async () => {
-      while (partition.logStart === 0) await rig.send(MIXED);
+      while (partition.firstOffset === 0) await rig.send(MIXED);
     };
     void Promise.all([send(), send()]);
     await rig.settle(taken, 'ack');
-    await cluster.until(() => partition.logStart > 0, 2000, 'the log start has moved');
+    await cluster.until(() => partition.firstOffset > 0, 2000, 'the log start has moved');
   }));
 
 it('gives a take from a drained queue the most urgent messages of a large batch', () =>
@@ -126,8 +126,8 @@ it('applies retention only to indexed messages', () =>
     slowDown(leader, 200);
     const batch = MIXED.slice(0, 1000).map(({ priority }) => ({ text: 'x'.repeat(700), priority }));
     for (let count = 0; count < 3; count += 1) void rig.send(batch);
-    await cluster.until(() => leader.partition.logStart >= 2000, 30_000, 'the log start has moved');
-    expect(subscription.stored.state.from(0).first).toBe(leader.partition.logStart);
+    await cluster.until(() => leader.partition.firstOffset >= 2000, 30_000, 'the log start has moved');
+    expect(subscription.stored.state.from(0).first).toBe(leader.partition.firstOffset);
     expect(await rig.take(10, subscription)).toHaveLength(10);
   }));
 
@@ -144,7 +144,7 @@ it('keeps the messages that are not indexed yet through an erasure', () =>
     void rig.send(MIXED);
     await cluster.until(() => leader.isWithinBatch, 5000, 'it has paused');
     expect(await cluster.wait(leader.history.erase(''))).toBe('erased');
-    expect(state.at(COUNT - 1).location).toBeGreaterThanOrEqual(leader.partition.logStart);
+    expect(state.at(COUNT - 1).location).toBeGreaterThanOrEqual(leader.partition.firstOffset);
   }));
 
 it('indexes in slices under a length limit, and still refuses the first batch that exceeds it', () =>

@@ -42,7 +42,7 @@ it('keeps unfinished messages, says so, and frees the log once they are finished
     expect(await drain(billing)).toEqual(['a', 'b']);
     expect(findings()).toEqual([]);
     await passWeek();
-    expect(cluster.replica(1, 'orders', 0).logStart).toBeGreaterThan(2);
+    expect(cluster.replica(1, 'orders', 0).firstOffset).toBeGreaterThan(2);
     expect(logged(DISCARDED)).toEqual([]);
   }));
 

@@ -99,7 +99,7 @@ describe('timers', () => {
         await rig.drained('timers');
         const leader = present(cluster.replica(cluster.leader('out', 0) ?? 0, 'out', 0), 'the leader');
         expect(leader.logEnd).toBe(1);
-        await cluster.until(() => leader.logStart === 1, 10_000, 'retention continues');
+        await cluster.until(() => leader.firstOffset === 1, 10_000, 'retention continues');
       },
       { nodes: 5 },
     );

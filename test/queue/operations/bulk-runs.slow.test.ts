@@ -253,6 +253,6 @@ it.each(['client', 'node'])('an erasure that the %s drives runs once, for as lon
         ? queue.purge({ eraseHistory: true })
         : node.operations.internal.run('eraseHistory', { topic: 'q' }, {});
     expect(await cluster.wait(erasing, 90_000)).toEqual(driver === 'client' ? 0 : { kind: 'ok', value: null });
-    expect([erase.mock.calls.length, partition.logStart >= logEnd]).toEqual([1, true]);
+    expect([erase.mock.calls.length, partition.firstOffset >= logEnd]).toEqual([1, true]);
   }),
 );

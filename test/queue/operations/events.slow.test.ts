@@ -126,7 +126,7 @@ it('keeps the log for a slow listener through a failover, and repeats no progres
     await until(31);
     sent.push(...(await churn(rig, queue, 5)));
     const leader = cluster.replica(cluster.leader('q', 0), 'q', 0);
-    await cluster.until(() => leader.logStart > sent[20].offset, 30_000, 'the log start moves');
+    await cluster.until(() => leader.firstOffset > sent[20].offset, 30_000, 'the log start moves');
     await cluster.run(1000);
     expect(await run(queue.get(long))).toMatchObject({ progress: 1 });
     expect(ids(events)).toEqual(ids([long, ...sent]));
@@ -141,10 +141,10 @@ it('reclaims past a listener that is stuck, and tells it what is gone', () =>
     const resumed = new Promise((resolve) => (resume = resolve));
     const { events, errors } = await follow(rig, queue, {}, () => resumed);
     const sent = await churn(rig, queue);
-    expect(cluster.replica(1, 'q', 0).logStart).toBeLessThanOrEqual(sent[1].offset);
+    expect(cluster.replica(1, 'q', 0).firstOffset).toBeLessThanOrEqual(sent[1].offset);
     await cluster.run(EVENT_LIMITS.holdMs);
     const [last] = await churn(rig, queue, 1);
-    await cluster.until(() => cluster.replica(1, 'q', 0).logStart > sent[20].offset, 30_000, 'the log start moves');
+    await cluster.until(() => cluster.replica(1, 'q', 0).firstOffset > sent[20].offset, 30_000, 'the log start moves');
     resume();
     await cluster.until(() => events.at(-1).id === last.id, 10_000, 'the last event');
     expect(errors).toMatchObject([{ code: 'OFFSET_OUT_OF_RANGE', reason: 'deleted' }]);

@@ -56,7 +56,7 @@ it('the next leader finds the messages of segments that were deleted as soon as 
       await cluster.run(45);
     }
     await cluster.run(1500);
-    const [start, ...others] = cluster.numbers().map((node) => cluster.replica(node, 'jobs', 0).logStart);
+    const [start, ...others] = cluster.numbers().map((node) => cluster.replica(node, 'jobs', 0).firstOffset);
     expect([start > 0, ...others]).toEqual([true, start, start]);
     cluster.kill(cluster.leader('jobs', 0));
     await rig.stats('jobs');

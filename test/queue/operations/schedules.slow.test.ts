@@ -58,7 +58,7 @@ it('enqueues each run once across leader kills, a pause, reclaim and the loss of
   await cluster.until(() => ![paused, null].includes(cluster.leader('q', 0)));
   await cluster.pass(1500);
   cluster.resume(paused);
-  await cluster.until(() => [1, 2, 3].every((node) => simulation.replica(node, 'q', 0).logStart > 20));
+  await cluster.until(() => [1, 2, 3].every((node) => simulation.replica(node, 'q', 0).firstOffset > 20));
   for (const node of [1, 2, 3]) {
     cluster.kill(node);
     simulation.machine(node).damageStore('/data/queue-index');
@@ -200,7 +200,7 @@ it('outlasts retention and a rebuild on a topic without subscriptions, and reach
   const { cluster, simulation, client, run, watch } = await start({ segmentBytes: 4096 });
   const topic = await run(client.fanout('t', { config: { 'retention.ms': 2000 } }));
   await run(topic.schedule('s', SECOND, 'x'.repeat(1500)));
-  await cluster.until(() => simulation.replica(1, 't', 0).logStart > 5);
+  await cluster.until(() => simulation.replica(1, 't', 0).firstOffset > 5);
   cluster.kill(1);
   simulation.machine(1).damageStore('/data/queue-index');
   await cluster.start(1);
@@ -241,9 +241,9 @@ it('refuses bad input by name, and more than a reclaim can repeat', async () => 
   // With the smallest segments, reclaim comes to rest.
   for (let index = 0; index < 20; index += 1) await large(0);
   await cluster.pass(3000);
-  const { logStart, logEnd } = simulation.replica(1, 'q', 0);
+  const { firstOffset, logEnd } = simulation.replica(1, 'q', 0);
   await cluster.pass(3000);
-  expect([logStart > 0, simulation.replica(1, 'q', 0).logEnd]).toEqual([true, logEnd]);
+  expect([firstOffset > 0, simulation.replica(1, 'q', 0).logEnd]).toEqual([true, logEnd]);
 });
 
 it('needs write to change, and read to see the message', async () => {

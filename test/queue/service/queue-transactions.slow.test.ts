@@ -373,7 +373,7 @@ it('a prepared ack outlasts its lock, its consumer, a purge, reclaim and a failo
     expect(await cluster.wait(queue.settle([held.receipt], { kind: 'release' }))).toEqual(['stale']);
     await cluster.wait(client.session.close());
     await cluster.run(4000);
-    expect(partitionOf('in').logStart).toBeGreaterThan(held.receipt.offset);
+    expect(partitionOf('in').firstOffset).toBeGreaterThan(held.receipt.offset);
     // A new TTL makes every replica rewrite the row of the copied message.
     const changes = [{ operation: 'set', key: 'queue.ttl.ms', value: '1' }];
     const resources = [{ resource: { kind: 'topic', name: 'in' }, replaceAll: false, changes }];

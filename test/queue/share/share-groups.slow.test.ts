@@ -125,7 +125,7 @@ describe('a share group on a plain topic', () => {
     await cluster.until(
       member.client.on(cluster.leader('t', 0), API_TABLE.deleteRecords.schema, { topics, timeoutMs: 5000 }),
     );
-    expect(leader.logStart).toBe(1);
+    expect(leader.firstOffset).toBe(1);
     const producer = new TransactionalProducer(cluster.client(), { transactionalId: 'x' });
     await cluster.until(producer.init());
     for (const value of ['aborted', 'committed', 'open']) {

@@ -171,7 +171,7 @@ function* usage(node: ObservedNode, only: string | null, topicRates: TopicRates)
     const row = rowOf(topic);
     if (!leads(partition) && !node.hosting.willLead(partition)) return;
     const { sizeBytes } = partition.replica.log;
-    row.records += Math.max(0, partition.highWatermark - partition.logStart);
+    row.records += Math.max(0, partition.highWatermark - partition.firstOffset);
     row.bytes += sizeBytes;
     row.largestBytes = Math.max(row.largestBytes, sizeBytes);
   });

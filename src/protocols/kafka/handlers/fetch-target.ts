@@ -60,13 +60,13 @@ export class IdleRead {
     this.outcome = outcome;
     this.#seen = seen;
     this.#isolationLevel = isolationLevel;
-    this.#logStart = seen.partition.logStart;
+    this.#logStart = seen.partition.firstOffset;
   }
 
   stands(isolationLevel: number): boolean {
     const { partition, moves } = this.#seen;
     return (
-      isolationLevel === this.#isolationLevel && partition.moves === moves && partition.logStart === this.#logStart
+      isolationLevel === this.#isolationLevel && partition.moves === moves && partition.firstOffset === this.#logStart
     );
   }
 }

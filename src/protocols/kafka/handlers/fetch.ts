@@ -235,7 +235,7 @@ function redirected(
 ): FetchOutcome | null {
   const { hosted } = found;
   if (hosted.leading === null || hosted.refuseRead(target.term) !== null) return null;
-  if (target.fetchOffset < hosted.logStart || target.fetchOffset > hosted.highWatermark) return null;
+  if (target.fetchOffset < hosted.firstOffset || target.fetchOffset > hosted.highWatermark) return null;
   const preferredReadReplica = preferredReplica(fetching.broker, found, rack);
   if (preferredReadReplica === null) return null;
   const response = {
@@ -243,7 +243,7 @@ function redirected(
     errorCode: 0,
     highWatermark: hosted.highWatermark,
     lastStableOffset: hosted.lastStableOffset() ?? -1,
-    logStartOffset: hosted.logStart,
+    logStartOffset: hosted.firstOffset,
     abortedTransactions: null,
     preferredReadReplica,
     records: [],

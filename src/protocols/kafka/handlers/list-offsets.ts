@@ -57,7 +57,7 @@ async function search(
   isolation: Isolation,
 ): Promise<Found | PartitionRefusal> {
   const latest = partition.latest(isolation);
-  if (timestamp === EARLIEST || timestamp === EARLIEST_LOCAL) return { offset: partition.logStart, timestamp: -1 };
+  if (timestamp === EARLIEST || timestamp === EARLIEST_LOCAL) return { offset: partition.firstOffset, timestamp: -1 };
   if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) return NOTHING;
   if (typeof latest !== 'number') return latest;
   if (timestamp === LATEST) return { offset: latest, timestamp: -1 };

@@ -47,6 +47,7 @@ export function refusalCode(refusal: PartitionRefusal): number {
     case 'unverified':
       return refusal.code;
     case 'storage':
+    case 'tier-unavailable':
       return errorCode('KAFKA_STORAGE_ERROR');
     case 'overloaded':
     case 'timed-out':
@@ -76,6 +77,7 @@ export function refusalMessage(refusal: PartitionRefusal): string | null {
     case 'no-memory':
     case 'stale-partition-count':
     case 'storage':
+    case 'tier-unavailable':
     case 'overloaded':
       return refusal.reason;
     case 'queue-full':

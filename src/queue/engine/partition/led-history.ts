@@ -271,7 +271,7 @@ export class LedHistory implements PartitionHistory {
     // On a topic with subscriptions, retention may have deleted the records.
     const isKept: IsKept = (run) =>
       run.finishedAt >= keptFrom &&
-      run.location >= this.#leader.partition.logStart &&
+      run.location >= this.#leader.partition.localStart &&
       !isPurged(subscription, stateOf(run), run.first, run.finishedAt);
     return unlessDamaged<T | null>(
       () => use(subscription.stored.state.history, keptFrom, isKept),
@@ -312,7 +312,7 @@ export class LedHistory implements PartitionHistory {
     try {
       for (const [offset, { location: base, cause, attempts, finishedAt, dueAt, runMs, forwardCause }] of candidates) {
         const found = reader.cached(base, offset) ?? (await reader.find(base, offset));
-        if (base < partition.logStart) continue;
+        if (base < partition.localStart) continue;
         if (found === null) return null;
         const { record, batch } = found;
         bytes += payloadBytes(record);

@@ -207,7 +207,7 @@ export class NodeQueueEngine implements QueueEngine {
       lastingDamage: () => this.lastingDamage(partition),
       salvage: (state) => {
         const current = image().topicsById.get(partition.id.topicId);
-        const log = { start: partition.logStart, end: partition.logEnd };
+        const log = { start: partition.localStart, end: partition.logEnd };
         return current === undefined ? [] : this.#options.salvage(state, current, log);
       },
       refuseStaleCount: (placedAmong) => refuseStaleCount(image(), partition.id.topicId, placedAmong),

@@ -321,7 +321,7 @@ export class QueuePartition implements QueueHooks {
     this.#guardedTurn();
     const applied = this.state?.applied ?? Infinity;
     if (applied >= logStart || this.#isInHole(applied)) return true;
-    const [from, now] = [this.#partition.logStart, eventTime(this.#options.clock).now()];
+    const [from, now] = [this.#partition.localStart, eventTime(this.#options.clock).now()];
     if (this.#trimWait?.from !== from) this.#trimWait = { from, until: now + TRIM_WAIT_MS };
     return now >= this.#trimWait.until;
   }
@@ -554,14 +554,14 @@ export class QueuePartition implements QueueHooks {
   }
 
   #matchesLog({ end, term, applied, subscriptions }: PartitionState): boolean {
-    const { logStart, replica } = this.#partition;
-    if (applied < logStart || [...subscriptions.values()].some(({ cursor }) => (cursor ?? applied) < logStart))
+    const { localStart, replica } = this.#partition;
+    if (applied < localStart || [...subscriptions.values()].some(({ cursor }) => (cursor ?? applied) < localStart))
       return false;
-    return term === null ? applied === logStart : termBefore(replica.core, toOffset(end)) === term;
+    return term === null ? applied === localStart : termBefore(replica.core, toOffset(end)) === term;
   }
 
   #hasReplayed({ gaps, applied }: PartitionState, base: number, end: number): boolean {
-    return coversRange(gaps, Math.max(base, this.#partition.logStart), Math.min(end, applied));
+    return coversRange(gaps, Math.max(base, this.#partition.localStart), Math.min(end, applied));
   }
 
   /** Drops the state and loads the last checkpoint. With `damage`, the index is rebuilt from the log instead. */
@@ -591,7 +591,7 @@ export class QueuePartition implements QueueHooks {
       pageCells,
       deduplicates: this.#options.deduplicates,
       shapeOf: (group) => this.#shapeOf(group),
-      logStart: () => this.#partition.logStart,
+      logStart: () => this.#partition.localStart,
     });
     this.#damage = null;
     const found = damage === null ? store.load(replica.group) : null;
@@ -601,7 +601,7 @@ export class QueuePartition implements QueueHooks {
     const state = usable ? saved : new PartitionState(optionsFor(file));
     if (!usable && settings.queue === 'queue') state.subscribe(0, QUEUE_GROUP, 0);
     // A follower's log start may pass its checkpoint. Starting there repeats no work, so it is no rebuild.
-    const isOvertaken = saved !== null && saved.applied < this.#partition.logStart;
+    const isOvertaken = saved !== null && saved.applied < this.#partition.localStart;
     if (!usable && !isOvertaken && (found !== null || damage !== null)) {
       const fields = { topic: id.topic, partition: id.index, reason: damage ?? 'it does not match the log' };
       sink.log(damage === null ? 'info' : 'warn', 'rebuilding the queue index', fields);
@@ -711,7 +711,7 @@ export class QueuePartition implements QueueHooks {
     const { partition, clock, cache, policyOf, onSubscription, retentionCheckMs, background } = this.#options;
     if (ledTerm === null || state.applied < partition.logEnd) return;
     if (partition.settings.queue === 'queue' && state.lagging() !== null) return;
-    if (needsSalvage(state.gaps, state.notes, partition.logStart)) return this.#salvage(state);
+    if (needsSalvage(state.gaps, state.notes, partition.localStart)) return this.#salvage(state);
     const leader: PartitionLeader = new PartitionLeader({
       partition,
       state,
@@ -791,7 +791,7 @@ export class QueuePartition implements QueueHooks {
       (run) => {
         loaded.reading = false;
         const wanted = lagging === null || loaded.state.subscriptions.get(lagging.id) === lagging;
-        const valid = loaded === this.#loaded && truncations === this.#truncations && from >= this.#partition.logStart;
+        const valid = loaded === this.#loaded && truncations === this.#truncations && from >= this.#partition.localStart;
         this.#guard(() => {
           if (wanted && valid) this.#apply(loaded, run, lagging, this.#startSlice(loaded));
           this.#turn();

@@ -66,7 +66,7 @@ export class Reclaimer {
     this.#lastingDamage = lastingDamage;
     this.#leader = leader;
     this.#idleCheckMs = idleCheckMs;
-    this.#copiedBelow = leader.partition.logStart;
+    this.#copiedBelow = leader.partition.localStart;
   }
 
   onActivity(): void {
@@ -131,9 +131,9 @@ export class Reclaimer {
   /** Closes the only segment on every replica, so that it can be deleted. No send would ever fill it. */
   #rollIfNeeded(limit: number): void {
     const leader = this.#leader;
-    const { logStart, logEnd, highWatermark, replica } = leader.partition;
-    if (limit < highWatermark || logStart < this.#rolledAt || !this.#isNeeded()) return;
-    if (replica.log.closedSegmentEnds().some((end) => end <= logStart)) return;
+    const { localStart, logEnd, highWatermark, replica } = leader.partition;
+    if (limit < highWatermark || localStart < this.#rolledAt || !this.#isNeeded()) return;
+    if (replica.log.closedSegmentEnds().some((end) => end <= localStart)) return;
     leader.useFloor();
     if (leader.flush() && leader.markErasure()) this.#rolledAt = logEnd;
   }
@@ -149,7 +149,7 @@ export class Reclaimer {
   /** Records from here on may be needed for the index, a transaction, a forwarded batch, the verdict on an id or a backup. */
   #limit(): number {
     const { partition, dedupe, applied } = this.#leader;
-    if (partition.isHeld) return partition.logStart;
+    if (partition.isHeld) return partition.localStart;
     const undecided = dedupe?.undecidedFrom() ?? Infinity;
     const stable = partition.lastStableOffset() ?? this.#stableAtHole();
     return Math.min(applied, stable, partition.forwardPin ?? Infinity, undecided);
@@ -177,7 +177,7 @@ export class Reclaimer {
     const target = partition.replica.log.retentionTarget(clock.wallNow(), partition.highWatermark);
     this.#leader.dropUndecidable(target ?? 0);
     let end = Math.min(this.#holds.limit(partition, target ?? 0), this.#guard(() => this.#limit()) ?? 0);
-    if (Math.min(end, this.#listenedFrom()) <= partition.logStart) return;
+    if (Math.min(end, this.#listenedFrom()) <= partition.localStart) return;
     this.#leader.useFloor();
     for (const subscription of this.#leader.subscriptions()) {
       await deadLetterDelayed(this.#leader, subscription, end);
@@ -301,7 +301,7 @@ export class Reclaimer {
   async #advance(end: number): Promise<boolean> {
     const leader = this.#leader;
     const { partition } = leader;
-    if (end <= partition.logStart) return false;
+    if (end <= partition.localStart) return false;
     leader.catchUp();
     if (leader.closed) return false;
     if (!leader.isCurrent) this.onActivity();

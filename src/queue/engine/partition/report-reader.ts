@@ -149,7 +149,7 @@ export class ReportReader {
   }
 
   #isLive(report: StoredReport | null): boolean {
-    if (report === null || report.location < this.#host.partition.logStart) return false;
+    if (report === null || report.location < this.#host.partition.localStart) return false;
     return report.expiresAt === 0 || report.expiresAt > this.#host.clock.wallNow();
   }
 

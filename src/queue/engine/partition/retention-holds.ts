@@ -160,17 +160,17 @@ export class RetentionHolds {
 
   /** Null unless retention would discard an unfinished message, and nobody has set it. */
   #overdue(partition: Partition, target: number): Overdue | null {
-    const { logStart, replica } = partition;
-    if (target <= logStart || !this.#mayHold(partition)) return null;
+    const { localStart, replica } = partition;
+    if (target <= localStart || !this.#mayHold(partition)) return null;
     const subscriptions = [...(this.#options.stateOf(partition)?.subscriptions.values() ?? [])];
     // An index that cannot be read may hide any message. Its next use rebuilds it.
     const firsts = subscriptions.map(({ state }) =>
       unlessDamaged(
         () => state.from(0)?.location ?? Infinity,
-        () => logStart,
+        () => localStart,
       ),
     );
-    const oldest = Math.max(logStart, Math.min(...firsts));
+    const oldest = Math.max(localStart, Math.min(...firsts));
     if (oldest >= target) return null;
     const all = replica.log.segmentSizes();
     const segments = all.filter(({ end }, at) => end > oldest && (all[at - 1]?.end ?? 0) < target);
@@ -178,7 +178,7 @@ export class RetentionHolds {
       partition,
       groups: subscriptions.filter((_each, at) => (firsts[at] ?? Infinity) < target).map(({ group }) => group),
       bytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
-      start: all.findLast(({ end }) => end <= oldest)?.end ?? logStart,
+      start: all.findLast(({ end }) => end <= oldest)?.end ?? localStart,
       segments,
     };
   }

@@ -38,7 +38,7 @@ export function generationOf({ notes }: Pick<Subscription, 'notes'>): number | n
 
 function offsetOf(partition: Partition, start: SubscribeFrom): number {
   if (typeof start === 'number') return start;
-  if (start === 'earliest') return partition.logStart;
+  if (start === 'earliest') return partition.localStart;
   // A new leader's high watermark is too low until its term has begun to commit.
   return Math.max(partition.highWatermark, partition.leading?.termStart ?? 0);
 }

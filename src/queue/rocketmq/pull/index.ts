@@ -62,7 +62,7 @@ export interface LogCalls<Pull = PullRequest> {
 function extentOf(partition: Partition): Result<Extent> {
   const end = partition.latest('committed');
   if (typeof end !== 'number') return LEADERSHIP_LOST;
-  return ok({ start: partition.logStart, end, bytes: partition.replica.log.sizeBytes });
+  return ok({ start: partition.firstOffset, end, bytes: partition.replica.log.sizeBytes });
 }
 
 async function atTime(partition: Partition, time: number): ReturnType<LogCalls['atTime']> {
@@ -97,13 +97,13 @@ async function search(
   const [first, last] = [await atTime(partition, request.begin), await atTime(partition, request.end + 1)];
   if (first.kind === 'error') return first;
   if (last.kind === 'error') return last;
-  const recordBytes = Math.max(1, partition.replica.log.sizeBytes / Math.max(1, partition.logEnd - partition.logStart));
+  const recordBytes = Math.max(1, partition.replica.log.sizeBytes / Math.max(1, partition.logEnd - partition.localStart));
   const wanted = Buffer.from(request.key);
   const found: StoredMessage[] = [];
   let foundBytes = 0;
   let from = Math.max(first.value.offset, last.value.offset - Math.ceil(request.searchedBytesMax / recordBytes));
   while (from < last.value.offset) {
-    const page = await readPageInTurn(memory, partition, Math.max(from, partition.logStart), wanted);
+    const page = await readPageInTurn(memory, partition, Math.max(from, partition.firstOffset), wanted);
     if (page.kind === 'error') return page;
     if (page.value === null || page.value.next <= from) break;
     for (const record of page.value.records) {

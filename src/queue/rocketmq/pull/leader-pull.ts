@@ -60,7 +60,7 @@ export class LeaderPull {
   async serve(partition: Partition, request: PullRequest, select: Selector): Promise<Result<Pulled>> {
     const deadline = this.#clock.now() + request.waitMs;
     const pulled = (status: Pulled['status'], next: number, count = 0, body: Pulled['body'] = null): Result<Pulled> =>
-      ok({ status, next, start: partition.logStart, end: partition.highWatermark, count, body });
+      ok({ status, next, start: partition.firstOffset, end: partition.highWatermark, count, body });
     let from = request.offset;
     let hasSkipped = false;
     for (let pages = 0; pages < PAGES_MAX;) {
@@ -70,7 +70,7 @@ export class LeaderPull {
       if (read.kind === 'error') return read;
       const page = read.value;
       if (page === null)
-        return pulled('moved', from < partition.logStart ? partition.logStart : partition.highWatermark);
+        return pulled('moved', from < partition.firstOffset ? partition.firstOffset : partition.highWatermark);
       if (page.next === from) {
         const leftMs = deadline - this.#clock.now();
         if (leftMs <= 0) return pulled(hasSkipped ? 'no-match' : 'no-new', from);

@@ -93,7 +93,7 @@ export class LeaderStatistics {
       hour: reader.hour.over(now, HOUR_MS),
       day: reader.day.over(now, DAY_MS),
     };
-    return ok({ start: partition.logStart, end, timestamp: timestamp.value, pulled: pulled ?? null });
+    return ok({ start: partition.firstOffset, end, timestamp: timestamp.value, pulled: pulled ?? null });
   }
 
   /** Counts offsets, so control records too. */

@@ -44,7 +44,7 @@ export class StreamQueues {
   statisticsAt(partition: Partition): QueueStatistics | null {
     const end = partition.latest();
     if (typeof end !== 'number') return null;
-    const messages = Math.max(0, end - partition.logStart);
+    const messages = Math.max(0, end - partition.firstOffset);
     return { ...this.#totalsOf(partition), messages, unacknowledged: 0, published: end };
   }
 

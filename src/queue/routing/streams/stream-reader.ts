@@ -68,18 +68,18 @@ const RECORD_OVERHEAD = 64;
 /** Markers and aborted records may follow the last message, so the search goes back in growing steps. */
 async function lastOffset(partition: Partition, end: number): Promise<Result<number>> {
   for (let back = 1; ; back *= 2) {
-    const from = Math.max(end - back, partition.logStart);
+    const from = Math.max(end - back, partition.firstOffset);
     const page = await readPage(partition, from);
     if (page.kind === 'error') return page;
     const last = page.value?.records.findLast(({ offset }) => offset < end);
-    if (last !== undefined || from <= partition.logStart) return ok(last?.offset ?? from);
+    if (last !== undefined || from <= partition.firstOffset) return ok(last?.offset ?? from);
   }
 }
 
 async function startOffset(partition: Partition, start: StreamStart): Promise<Result<number>> {
   const end = partition.latest();
   if (typeof end !== 'number') return LEADERSHIP_LOST;
-  if (start === 'first') return ok(partition.logStart);
+  if (start === 'first') return ok(partition.firstOffset);
   if (start === 'next') return ok(end);
   if (typeof start === 'number') return ok(Math.min(start, end));
   if (start === 'last') return lastOffset(partition, partition.lastStableOffset() ?? end);
@@ -206,7 +206,7 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
     if (page.kind === 'error') return page;
     if (page.value !== null) return this.#select(new RecordScanner(page.value, from), max);
     // Retention has overtaken the consumer, or an unclean election has shortened the log.
-    return ok({ records: [], next: from < partition.logStart ? partition.logStart : partition.highWatermark });
+    return ok({ records: [], next: from < partition.firstOffset ? partition.firstOffset : partition.highWatermark });
   }
 
   #select(scanner: RecordScanner, max: number): Result<Chunk | null> {

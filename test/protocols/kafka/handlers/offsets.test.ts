@@ -154,12 +154,12 @@ describe('DeleteRecords', () => {
   it('moves the log start, never beyond the high watermark and never back', async () => {
     const { rig, hosted } = await filled();
     expect(await ask(rig, 2)).toEqual([0, 2]);
-    expect(hosted.partition().logStart).toBe(2);
+    expect(hosted.partition().firstOffset).toBe(2);
     expect(await ask(rig, 1)).toEqual([0, 2]);
     expect(await ask(rig, 6)).toEqual([1, -1]);
     expect(await ask(rig, -2)).toEqual([1, -1]);
     expect(await ask(rig, -1)).toEqual([0, 5]);
-    expect(hosted.partition().logStart).toBe(5);
+    expect(hosted.partition().firstOffset).toBe(5);
   });
 
   it('a new leader does not say that an offset is out of range before it knows what is committed', async () => {
