@@ -16,7 +16,7 @@ import type { Hosting } from '../partition/index.ts';
 import type { GroupCoordinator } from './groups/index.ts';
 
 const LIST_OFFSETS = kafkaMethod(API_TABLE.listOffsets.schema, 1, 1000);
-const TIMESTAMPS = { highWatermark: -1, logStart: -2 };
+const TIMESTAMPS = { highWatermark: -1, firstOffset: -2 };
 const ENTRIES_MAX = 1000;
 
 export interface TopicLag {
@@ -70,7 +70,7 @@ export class ConsumerLag {
     const commits = await this.#commits();
     const topics = new Set(commits.map(({ topic }) => topic));
     const [starts, ends] = await Promise.all([
-      this.#offsets('logStart', topics, hosting),
+      this.#offsets('firstOffset', topics, hosting),
       this.#offsets('highWatermark', topics, hosting),
     ]);
     const entries = commits

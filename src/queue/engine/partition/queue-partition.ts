@@ -791,7 +791,8 @@ export class QueuePartition implements QueueHooks {
       (run) => {
         loaded.reading = false;
         const wanted = lagging === null || loaded.state.subscriptions.get(lagging.id) === lagging;
-        const valid = loaded === this.#loaded && truncations === this.#truncations && from >= this.#partition.localStart;
+        const valid =
+          loaded === this.#loaded && truncations === this.#truncations && from >= this.#partition.localStart;
         this.#guard(() => {
           if (wanted && valid) this.#apply(loaded, run, lagging, this.#startSlice(loaded));
           this.#turn();
