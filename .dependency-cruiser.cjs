@@ -22,7 +22,7 @@ const layers = [
   ['backup'],
   ['operations'],
   ['schema'],
-  ['server', 'mirror'],
+  ['server', 'mirror', 'tier'],
   ['coordinators'],
   ['queue'],
   ['partition'],

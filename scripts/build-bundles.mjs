@@ -61,6 +61,9 @@ const apart = {
     bundler.onResolve({ filter: /\/mirror\/engine\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './mirror.js', external: true } : undefined,
     );
+    bundler.onResolve({ filter: /\/tier\/engine\/index\.ts$/ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { path: './tier.js', external: true } : undefined,
+    );
     bundler.onResolve({ filter: /\/schema\/registry\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './schema-registry.js', external: true } : undefined,
     );
@@ -161,6 +164,7 @@ async function buildPrograms(target, plugins) {
       ...entries,
       ...protocolEntries(),
       mirror: 'src/mirror/engine/index.ts',
+      tier: 'src/tier/engine/index.ts',
       tools: 'src/cli/commands/tools.ts',
       issue: 'src/platform/runtime/issue.ts',
       'http-api': 'src/protocols/http/api/index.ts',

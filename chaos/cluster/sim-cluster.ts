@@ -19,6 +19,7 @@ import type { MetadataImage, Partition as PartitionRecord } from '../../src/clus
 import { startNode } from '../../src/node/index.ts';
 import type { NodeEnd, RunningNode, StartRefused } from '../../src/node/index.ts';
 import { preloadMirrors } from '../../src/node/lazy-mirrors.ts';
+import { preloadTier } from '../../src/node/lazy-tier.ts';
 import { preloadProtocols } from '../../src/node/protocol-servers.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { Ports } from '../../src/platform/ports/index.ts';
@@ -213,6 +214,7 @@ export class SimCluster extends SimNodes {
     if (protocols.length > 0) await preloadProtocols(protocols);
     // Any client may ask about mirrors.
     await preloadMirrors();
+    await preloadTier();
     this.startDead();
     await this.untilReady();
   }

@@ -35,4 +35,14 @@ export interface Thresholds {
   readonly largeCommit: number;
   /** Of a node's message traces. */
   readonly trace: number;
+  /** A chunk of a tiered topic ends with the batch that brings it to this size. */
+  readonly tierChunk: number;
+  /** An upload begins when so much is waiting. */
+  readonly tierUpload: number;
+  /** A range of this size is not extended. */
+  readonly tierRange: number;
+  /** Milliseconds that a record waits for its upload at most. */
+  readonly tierUploadMs: number;
+  /** Milliseconds between an upload and its check. */
+  readonly tierCheckMs: number;
 }

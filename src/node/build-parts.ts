@@ -40,6 +40,7 @@ import { makeBootstrap } from './founding.ts';
 import { HealthMonitor } from './health/index.ts';
 import { LazyMirrors } from './lazy-mirrors.ts';
 import { lazySchemas } from './lazy-schemas.ts';
+import { LazyTier } from './lazy-tier.ts';
 import { makeServing, makeLifecycle, onHealth } from './lifecycle-wiring.ts';
 import { voterIds } from './metadata-wiring.ts';
 import type { BuiltParts } from './node-parts.ts';
@@ -61,7 +62,17 @@ type Partitions = Control | 'hosting' | 'repairs' | 'startupRepair' | 'backups' 
 type Recovery = Partitions | 'failed' | 'gaps' | 'losses' | 'queueHoles' | 'rescue' | 'quorums';
 type Broker = Recovery | 'producerIds' | 'coordinators' | 'shares' | 'lifecycle' | 'security';
 type Queues = Broker | 'queues' | 'operations' | 'halfMessages' | 'routing' | 'forwarding';
-type Ports = Queues | 'schemas' | 'clients' | 'load' | 'mirrors' | 'health' | 'server' | 'protocols' | 'updateGate';
+type Ports =
+  | Queues
+  | 'schemas'
+  | 'clients'
+  | 'load'
+  | 'mirrors'
+  | 'tier'
+  | 'health'
+  | 'server'
+  | 'protocols'
+  | 'updateGate';
 
 export function buildParts(context: Needs): BuiltParts {
   const partitions = addPartitions(addControl(addPeers(addBasics(context))));
@@ -178,6 +189,7 @@ function addPorts(earlier: Needs<Queues>): Needs<Ports> {
     // Without the API there is no list of connections, so nothing else names the clients either.
     load: new LoadMonitor(ports, node.clients.connections, config.adminApi !== 'off'),
     mirrors: new LazyMirrors(node),
+    tier: new LazyTier(node),
     health: new HealthMonitor(node, () => onHealth(node.later)),
   });
   const server = kafkaProtocol(served, served.producerIds);

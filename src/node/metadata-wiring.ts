@@ -31,7 +31,7 @@ export function openMetadata(parts: NodeParts): ReturnType<typeof MetadataGroup.
       onLeadershipLost: () => parts.controller.onLeadershipLost(),
       onLeader: (leader) => {
         parts.metadataLeader = leader;
-        if (hasReachedFloor(parts.image())) parts.mirrors.onImage();
+        if (hasReachedFloor(parts.image())) for (const service of [parts.mirrors, parts.tier]) service.onImage();
         if (leader === null) return;
         parts.transport.updateIdentity({ empty: false });
         parts.client.onControllerKnown();

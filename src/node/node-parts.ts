@@ -39,6 +39,7 @@ import type { FeatureLevels } from './feature-levels.ts';
 import type { FloorRaise } from './floor-raise.ts';
 import type { HealthMonitor } from './health/index.ts';
 import type { LazyMirrors } from './lazy-mirrors.ts';
+import type { LazyTier } from './lazy-tier.ts';
 import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 import type { RescueWatch } from './rescue/rescue-watch.ts';
@@ -70,6 +71,7 @@ export interface BuiltParts {
   readonly operations: NodeOperations;
   readonly forwarding: Forwarding;
   readonly mirrors: LazyMirrors;
+  readonly tier: LazyTier;
   readonly ignoredOptions: IgnoredOptions;
   readonly lifecycle: BrokerLifecycle;
   readonly clients: ClientServer;

@@ -34,6 +34,7 @@ type Listed =
   | 'queues'
   | 'routing'
   | 'mirrors'
+  | 'tier'
   | 'failed'
   | 'load'
   | 'serving';
@@ -86,6 +87,7 @@ export function orderServices(node: OrderedNode, own: PrivateServices): readonly
     // Before hosting: a partition asks whether a backup holds it.
     node.backups,
     { onImage: (image) => node.hosting.apply(image), stop: () => node.hosting.close() },
+    node.tier,
     node.queueEngine,
     node.coordinators,
     // The stops of these two wait for the disk. The scrub starts when the node first serves.

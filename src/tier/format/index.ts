@@ -1,0 +1,20 @@
+/** The objects that tiered storage keeps in a store. The engine and the CLI share it. */
+export { CHUNK_BYTES_MAX, chunkBatches } from './chunk.ts';
+export type { ChunkBatch, TierChunk } from './chunk.ts';
+export { chunkKey, indexKeys, isDigest, offsetPrefix, parseKey, partitionPrefix, tierPrefix } from './keys.ts';
+export type { ObjectName, TierKey, TierPlace } from './keys.ts';
+export { digestOf, loadChunk, loadIndex, loadIndexCopy } from './load.ts';
+export type { BadObject, IndexName, LoadedIndex, LoadedObject, ObjectSource } from './load.ts';
+export {
+  CLOCK_KEY,
+  decodeNotice,
+  encodeNotice,
+  mergeTiers,
+  NOTICE_FOLDER,
+  noticedTier,
+  noticeKey,
+  readNotices,
+} from './notice.ts';
+export type { NoticedTier, Notice, StoredNotice, Notices } from './notice.ts';
+export { chunkAt, decodeIndex, encodeIndex, INDEX_BYTES_MAX, INDEX_VERSION, rangeBytes } from './range-index.ts';
+export type { IndexedAbort, IndexedOutcome, IndexedTerm, IndexedTopic, RangeIndex } from './range-index.ts';

@@ -1,0 +1,57 @@
+/** What one node knows about tiered storage beyond the metadata. Plain JSON. */
+
+export type TierProblemKind =
+  /** The store does not answer, refuses the credentials, or lacks this cluster's marker. */
+  | 'store-unavailable'
+  | 'upload-failed'
+  /** The read-back of an upload fails, so the disks are not trimmed. */
+  | 'check-failed'
+  /** The store and a replica hold valid but different records. The disks are not trimmed. */
+  | 'copies-differ'
+  /** An object is missing or damaged, and no disk has its records. */
+  | 'damaged-object'
+  /** After a loss of metadata, the partition does not serve until the store has been listed. */
+  | 'awaiting-listing'
+  /** The leader's log begins above the tiered end. */
+  | 'missing-offsets'
+  /** The store holds a tier that the metadata does not know. */
+  | 'unknown-tier'
+  /** Another cluster announced the deletion of records that this one needs. */
+  | 'foreign-notice'
+  | 'deletion-failed';
+
+export interface TierProblem {
+  readonly kind: TierProblemKind;
+  /** What failed, with which value. */
+  readonly message: string;
+  /** What the operator should do. */
+  readonly next: string;
+  /** Absent if it concerns the whole store. */
+  readonly topic?: string;
+  readonly partition?: number;
+  /** Milliseconds since 1970. */
+  readonly sinceMs: number;
+}
+
+/** A tiered partition that this node leads. */
+export interface TierPartitionStatus {
+  readonly topicId: string;
+  readonly topic: string;
+  readonly partition: number;
+  readonly logStart: number;
+  readonly localStart: number;
+  readonly tieredEnd: number;
+  /** The store's copy has been compared up to here, so the disks may be trimmed that far. */
+  readonly verifiedEnd: number;
+  readonly localBytes: number;
+  /** Committed offsets that are not uploaded, and an estimate of their size. */
+  readonly lagRecords: number;
+  readonly lagBytes: number;
+  /** How long an upload has been due without progress. 0 while records only wait for their turn by size or age. */
+  readonly lagMs: number;
+}
+
+export interface TierStatus {
+  readonly partitions: readonly TierPartitionStatus[];
+  readonly problems: readonly TierProblem[];
+}
