@@ -6829,8 +6829,11 @@ export namespace flotilla {
             /** MetadataRecord rescueSet. */
             rescueSet?: (flotilla.metadata.Rescue.$Properties|null);
 
+            /** MetadataRecord tier. */
+            tier?: (flotilla.metadata.TierRecord.$Properties|null);
+
             /** MetadataRecord record. */
-            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged"|"rescueSet");
+            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged"|"rescueSet"|"tier");
 
             /**
              * Encodes the specified MetadataRecord message. Does not implicitly {@link flotilla.metadata.MetadataRecord.verify|verify} messages.
@@ -6958,8 +6961,11 @@ export namespace flotilla {
                 /** MetadataRecord rescueSet */
                 rescueSet?: (flotilla.metadata.Rescue.$Properties|null);
 
+                /** MetadataRecord tier */
+                tier?: (flotilla.metadata.TierRecord.$Properties|null);
+
                 /** MetadataRecord record */
-                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged"|"rescueSet");
+                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"brokerSettingsSet"|"brokerDemoted"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"overridesSet"|"gapsSet"|"idBaseRaised"|"clusterEvent"|"autopilotSet"|"placementSet"|"backupsSet"|"schemaChanged"|"rescueSet"|"tier");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -7001,9 +7007,10 @@ export namespace flotilla {
               backupsSet?: flotilla.metadata.Backups.$Shape|null;
               schemaChanged?: flotilla.metadata.SchemaChange.$Shape|null;
               rescueSet?: flotilla.metadata.Rescue.$Shape|null;
+              tier?: flotilla.metadata.TierRecord.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.BrokerUnfenced.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerSettingsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet: flotilla.metadata.BrokerSettingsSet.$Shape; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "brokerDemoted"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted: flotilla.metadata.BrokerDemoted.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "mirror"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror: flotilla.metadata.MirrorRecord.$Shape; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "overridesSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet: flotilla.metadata.OverridesSet.$Shape; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "gapsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet: flotilla.metadata.GapsSet.$Shape; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "idBaseRaised"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised: flotilla.metadata.IdBase.$Shape; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "clusterEvent"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent: flotilla.metadata.ClusterEvent.$Shape; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "autopilotSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet: flotilla.metadata.Autopilot.$Shape; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "placementSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet: flotilla.metadata.PlacementSet.$Shape; backupsSet?: null; schemaChanged?: null; rescueSet?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet: flotilla.metadata.Backups.$Shape; schemaChanged?: null; rescueSet?: null }|{ record?: "schemaChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged: flotilla.metadata.SchemaChange.$Shape; rescueSet?: null }|{ record?: "rescueSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet: flotilla.metadata.Rescue.$Shape })
+              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.BrokerUnfenced.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "brokerSettingsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet: flotilla.metadata.BrokerSettingsSet.$Shape; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "brokerDemoted"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted: flotilla.metadata.BrokerDemoted.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "mirror"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror: flotilla.metadata.MirrorRecord.$Shape; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "overridesSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet: flotilla.metadata.OverridesSet.$Shape; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "gapsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet: flotilla.metadata.GapsSet.$Shape; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "idBaseRaised"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised: flotilla.metadata.IdBase.$Shape; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "clusterEvent"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent: flotilla.metadata.ClusterEvent.$Shape; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "autopilotSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet: flotilla.metadata.Autopilot.$Shape; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "placementSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet: flotilla.metadata.PlacementSet.$Shape; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet: flotilla.metadata.Backups.$Shape; schemaChanged?: null; rescueSet?: null; tier?: null }|{ record?: "schemaChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged: flotilla.metadata.SchemaChange.$Shape; rescueSet?: null; tier?: null }|{ record?: "rescueSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet: flotilla.metadata.Rescue.$Shape; tier?: null }|{ record?: "tier"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; brokerSettingsSet?: null; brokerDemoted?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; overridesSet?: null; gapsSet?: null; idBaseRaised?: null; clusterEvent?: null; autopilotSet?: null; placementSet?: null; backupsSet?: null; schemaChanged?: null; rescueSet?: null; tier: flotilla.metadata.TierRecord.$Shape })
             );
         }
 
@@ -7341,6 +7348,12 @@ export namespace flotilla {
             /** TopicState placement. */
             placement?: (flotilla.metadata.TopicPlacement.$Properties|null);
 
+            /** TopicState tierId. */
+            tierId: string;
+
+            /** TopicState wasCompacted. */
+            wasCompacted: boolean;
+
             /**
              * Encodes the specified TopicState message. Does not implicitly {@link flotilla.metadata.TopicState.verify|verify} messages.
              * @param message TopicState message or plain object to encode
@@ -7394,6 +7407,12 @@ export namespace flotilla {
 
                 /** TopicState placement */
                 placement?: (flotilla.metadata.TopicPlacement.$Properties|null);
+
+                /** TopicState tierId */
+                tierId?: (string|null);
+
+                /** TopicState wasCompacted */
+                wasCompacted?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -7629,6 +7648,9 @@ export namespace flotilla {
             /** Image lostDirectories. */
             lostDirectories: flotilla.metadata.LostDirectory.$Properties[];
 
+            /** Image tiers. */
+            tiers: flotilla.metadata.Tiers.$Properties[];
+
             /**
              * Encodes the specified Image message. Does not implicitly {@link flotilla.metadata.Image.verify|verify} messages.
              * @param message Image message or plain object to encode
@@ -7734,6 +7756,9 @@ export namespace flotilla {
                 /** Image lostDirectories */
                 lostDirectories?: (flotilla.metadata.LostDirectory.$Properties[]|null);
 
+                /** Image tiers */
+                tiers?: (flotilla.metadata.Tiers.$Properties[]|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -7767,6 +7792,7 @@ export namespace flotilla {
               rescue?: flotilla.metadata.Rescue.$Shape|null;
               forcedQuorum?: flotilla.metadata.ForcedQuorum.$Shape|null;
               lostDirectories?: flotilla.metadata.LostDirectory.$Shape[]|null;
+              tiers?: flotilla.metadata.Tiers.$Shape[]|null;
               $unknowns?: Uint8Array[];
             };
         }
@@ -7901,6 +7927,645 @@ export namespace flotilla {
 
             /** Shape of an IdBase. */
             type $Shape = flotilla.metadata.IdBase.$Properties;
+        }
+
+        /**
+         * Properties of a TierRecord.
+         * @deprecated Use flotilla.metadata.TierRecord.$Properties instead.
+         */
+        interface ITierRecord extends flotilla.metadata.TierRecord.$Properties {
+        }
+
+        /** Represents a TierRecord. */
+        class TierRecord {
+
+            /**
+             * Constructs a new TierRecord.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.TierRecord.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TierRecord set. */
+            set?: (flotilla.metadata.TierSet.$Properties|null);
+
+            /** TierRecord changed. */
+            changed?: (flotilla.metadata.PartitionTier.$Properties|null);
+
+            /** TierRecord storeId. */
+            storeId?: (string|null);
+
+            /** TierRecord forgottenTierId. */
+            forgottenTierId?: (string|null);
+
+            /** TierRecord barredTopicId. */
+            barredTopicId?: (string|null);
+
+            /** TierRecord change. */
+            change?: ("set"|"changed"|"storeId"|"forgottenTierId"|"barredTopicId");
+
+            /**
+             * Encodes the specified TierRecord message. Does not implicitly {@link flotilla.metadata.TierRecord.verify|verify} messages.
+             * @param message TierRecord message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.TierRecord.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TierRecord message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.TierRecord & flotilla.metadata.TierRecord.$Shape} TierRecord
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.TierRecord & flotilla.metadata.TierRecord.$Shape;
+        }
+
+        namespace TierRecord {
+
+            /** Properties of a TierRecord. */
+            interface $Properties {
+
+                /** TierRecord set */
+                set?: (flotilla.metadata.TierSet.$Properties|null);
+
+                /** TierRecord changed */
+                changed?: (flotilla.metadata.PartitionTier.$Properties|null);
+
+                /** TierRecord storeId */
+                storeId?: (string|null);
+
+                /** TierRecord forgottenTierId */
+                forgottenTierId?: (string|null);
+
+                /** TierRecord barredTopicId */
+                barredTopicId?: (string|null);
+
+                /** TierRecord change */
+                change?: ("set"|"changed"|"storeId"|"forgottenTierId"|"barredTopicId");
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Narrowed shape of a TierRecord. */
+            type $Shape = {
+              set?: flotilla.metadata.TierSet.$Shape|null;
+              changed?: flotilla.metadata.PartitionTier.$Shape|null;
+              storeId?: string|null;
+              forgottenTierId?: string|null;
+              barredTopicId?: string|null;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ change?: undefined; set?: null; changed?: null; storeId?: null; forgottenTierId?: null; barredTopicId?: null }|{ change?: "set"; set: flotilla.metadata.TierSet.$Shape; changed?: null; storeId?: null; forgottenTierId?: null; barredTopicId?: null }|{ change?: "changed"; set?: null; changed: flotilla.metadata.PartitionTier.$Shape; storeId?: null; forgottenTierId?: null; barredTopicId?: null }|{ change?: "storeId"; set?: null; changed?: null; storeId: string; forgottenTierId?: null; barredTopicId?: null }|{ change?: "forgottenTierId"; set?: null; changed?: null; storeId?: null; forgottenTierId: string; barredTopicId?: null }|{ change?: "barredTopicId"; set?: null; changed?: null; storeId?: null; forgottenTierId?: null; barredTopicId: string })
+            );
+        }
+
+        /**
+         * Properties of a TierSet.
+         * @deprecated Use flotilla.metadata.TierSet.$Properties instead.
+         */
+        interface ITierSet extends flotilla.metadata.TierSet.$Properties {
+        }
+
+        /** Represents a TierSet. */
+        class TierSet {
+
+            /**
+             * Constructs a new TierSet.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.TierSet.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TierSet topicId. */
+            topicId: string;
+
+            /** TierSet tierId. */
+            tierId: string;
+
+            /**
+             * Encodes the specified TierSet message. Does not implicitly {@link flotilla.metadata.TierSet.verify|verify} messages.
+             * @param message TierSet message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.TierSet.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TierSet message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.TierSet & flotilla.metadata.TierSet.$Shape} TierSet
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.TierSet & flotilla.metadata.TierSet.$Shape;
+        }
+
+        namespace TierSet {
+
+            /** Properties of a TierSet. */
+            interface $Properties {
+
+                /** TierSet topicId */
+                topicId?: (string|null);
+
+                /** TierSet tierId */
+                tierId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TierSet. */
+            type $Shape = flotilla.metadata.TierSet.$Properties;
+        }
+
+        /**
+         * Properties of a TierRange.
+         * @deprecated Use flotilla.metadata.TierRange.$Properties instead.
+         */
+        interface ITierRange extends flotilla.metadata.TierRange.$Properties {
+        }
+
+        /** Represents a TierRange. */
+        class TierRange {
+
+            /**
+             * Constructs a new TierRange.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.TierRange.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TierRange base. */
+            base: number;
+
+            /** TierRange end. */
+            end: number;
+
+            /** TierRange indexDigest. */
+            indexDigest: string;
+
+            /** TierRange indexBytes. */
+            indexBytes: number;
+
+            /** TierRange bytes. */
+            bytes: number;
+
+            /** TierRange maxTimestamp. */
+            maxTimestamp: number;
+
+            /** TierRange startedAt. */
+            startedAt: number;
+
+            /**
+             * Encodes the specified TierRange message. Does not implicitly {@link flotilla.metadata.TierRange.verify|verify} messages.
+             * @param message TierRange message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.TierRange.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TierRange message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.TierRange & flotilla.metadata.TierRange.$Shape} TierRange
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.TierRange & flotilla.metadata.TierRange.$Shape;
+        }
+
+        namespace TierRange {
+
+            /** Properties of a TierRange. */
+            interface $Properties {
+
+                /** TierRange base */
+                base?: (number|null);
+
+                /** TierRange end */
+                end?: (number|null);
+
+                /** TierRange indexDigest */
+                indexDigest?: (string|null);
+
+                /** TierRange indexBytes */
+                indexBytes?: (number|null);
+
+                /** TierRange bytes */
+                bytes?: (number|null);
+
+                /** TierRange maxTimestamp */
+                maxTimestamp?: (number|null);
+
+                /** TierRange startedAt */
+                startedAt?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TierRange. */
+            type $Shape = flotilla.metadata.TierRange.$Properties;
+        }
+
+        /**
+         * Properties of a TermStart.
+         * @deprecated Use flotilla.metadata.TermStart.$Properties instead.
+         */
+        interface ITermStart extends flotilla.metadata.TermStart.$Properties {
+        }
+
+        /** Represents a TermStart. */
+        class TermStart {
+
+            /**
+             * Constructs a new TermStart.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.TermStart.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TermStart term. */
+            term: number;
+
+            /** TermStart start. */
+            start: number;
+
+            /**
+             * Encodes the specified TermStart message. Does not implicitly {@link flotilla.metadata.TermStart.verify|verify} messages.
+             * @param message TermStart message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.TermStart.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TermStart message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.TermStart & flotilla.metadata.TermStart.$Shape} TermStart
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.TermStart & flotilla.metadata.TermStart.$Shape;
+        }
+
+        namespace TermStart {
+
+            /** Properties of a TermStart. */
+            interface $Properties {
+
+                /** TermStart term */
+                term?: (number|null);
+
+                /** TermStart start */
+                start?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TermStart. */
+            type $Shape = flotilla.metadata.TermStart.$Properties;
+        }
+
+        /**
+         * Properties of a SpanningTransaction.
+         * @deprecated Use flotilla.metadata.SpanningTransaction.$Properties instead.
+         */
+        interface ISpanningTransaction extends flotilla.metadata.SpanningTransaction.$Properties {
+        }
+
+        /** Represents a SpanningTransaction. */
+        class SpanningTransaction {
+
+            /**
+             * Constructs a new SpanningTransaction.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SpanningTransaction.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SpanningTransaction producerId. */
+            producerId: number;
+
+            /** SpanningTransaction producerEpoch. */
+            producerEpoch: number;
+
+            /** SpanningTransaction firstOffset. */
+            firstOffset: number;
+
+            /** SpanningTransaction committed. */
+            committed: boolean;
+
+            /**
+             * Encodes the specified SpanningTransaction message. Does not implicitly {@link flotilla.metadata.SpanningTransaction.verify|verify} messages.
+             * @param message SpanningTransaction message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SpanningTransaction.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SpanningTransaction message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SpanningTransaction & flotilla.metadata.SpanningTransaction.$Shape} SpanningTransaction
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SpanningTransaction & flotilla.metadata.SpanningTransaction.$Shape;
+        }
+
+        namespace SpanningTransaction {
+
+            /** Properties of a SpanningTransaction. */
+            interface $Properties {
+
+                /** SpanningTransaction producerId */
+                producerId?: (number|null);
+
+                /** SpanningTransaction producerEpoch */
+                producerEpoch?: (number|null);
+
+                /** SpanningTransaction firstOffset */
+                firstOffset?: (number|null);
+
+                /** SpanningTransaction committed */
+                committed?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SpanningTransaction. */
+            type $Shape = flotilla.metadata.SpanningTransaction.$Properties;
+        }
+
+        /**
+         * Properties of a PartitionTier.
+         * @deprecated Use flotilla.metadata.PartitionTier.$Properties instead.
+         */
+        interface IPartitionTier extends flotilla.metadata.PartitionTier.$Properties {
+        }
+
+        /** Represents a PartitionTier. */
+        class PartitionTier {
+
+            /**
+             * Constructs a new PartitionTier.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.PartitionTier.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PartitionTier topicId. */
+            topicId: string;
+
+            /** PartitionTier partition. */
+            partition: number;
+
+            /** PartitionTier logStart. */
+            logStart: number;
+
+            /** PartitionTier tieredEnd. */
+            tieredEnd: number;
+
+            /** PartitionTier ranges. */
+            ranges: flotilla.metadata.TierRange.$Properties[];
+
+            /** PartitionTier terms. */
+            terms: flotilla.metadata.TermStart.$Properties[];
+
+            /** PartitionTier spanning. */
+            spanning: flotilla.metadata.SpanningTransaction.$Properties[];
+
+            /** PartitionTier tierId. */
+            tierId: string;
+
+            /** PartitionTier needsListing. */
+            needsListing: boolean;
+
+            /**
+             * Encodes the specified PartitionTier message. Does not implicitly {@link flotilla.metadata.PartitionTier.verify|verify} messages.
+             * @param message PartitionTier message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.PartitionTier.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PartitionTier message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.PartitionTier & flotilla.metadata.PartitionTier.$Shape} PartitionTier
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.PartitionTier & flotilla.metadata.PartitionTier.$Shape;
+        }
+
+        namespace PartitionTier {
+
+            /** Properties of a PartitionTier. */
+            interface $Properties {
+
+                /** PartitionTier topicId */
+                topicId?: (string|null);
+
+                /** PartitionTier partition */
+                partition?: (number|null);
+
+                /** PartitionTier logStart */
+                logStart?: (number|null);
+
+                /** PartitionTier tieredEnd */
+                tieredEnd?: (number|null);
+
+                /** PartitionTier ranges */
+                ranges?: (flotilla.metadata.TierRange.$Properties[]|null);
+
+                /** PartitionTier terms */
+                terms?: (flotilla.metadata.TermStart.$Properties[]|null);
+
+                /** PartitionTier spanning */
+                spanning?: (flotilla.metadata.SpanningTransaction.$Properties[]|null);
+
+                /** PartitionTier tierId */
+                tierId?: (string|null);
+
+                /** PartitionTier needsListing */
+                needsListing?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PartitionTier. */
+            type $Shape = flotilla.metadata.PartitionTier.$Properties;
+        }
+
+        /**
+         * Properties of a RetiredTier.
+         * @deprecated Use flotilla.metadata.RetiredTier.$Properties instead.
+         */
+        interface IRetiredTier extends flotilla.metadata.RetiredTier.$Properties {
+        }
+
+        /** Represents a RetiredTier. */
+        class RetiredTier {
+
+            /**
+             * Constructs a new RetiredTier.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.RetiredTier.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RetiredTier id. */
+            id: string;
+
+            /** RetiredTier topicName. */
+            topicName: string;
+
+            /** RetiredTier partitions. */
+            partitions: number;
+
+            /** RetiredTier bytes. */
+            bytes: number;
+
+            /**
+             * Encodes the specified RetiredTier message. Does not implicitly {@link flotilla.metadata.RetiredTier.verify|verify} messages.
+             * @param message RetiredTier message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.RetiredTier.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RetiredTier message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.RetiredTier & flotilla.metadata.RetiredTier.$Shape} RetiredTier
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.RetiredTier & flotilla.metadata.RetiredTier.$Shape;
+        }
+
+        namespace RetiredTier {
+
+            /** Properties of a RetiredTier. */
+            interface $Properties {
+
+                /** RetiredTier id */
+                id?: (string|null);
+
+                /** RetiredTier topicName */
+                topicName?: (string|null);
+
+                /** RetiredTier partitions */
+                partitions?: (number|null);
+
+                /** RetiredTier bytes */
+                bytes?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RetiredTier. */
+            type $Shape = flotilla.metadata.RetiredTier.$Properties;
+        }
+
+        /**
+         * Properties of a Tiers.
+         * @deprecated Use flotilla.metadata.Tiers.$Properties instead.
+         */
+        interface ITiers extends flotilla.metadata.Tiers.$Properties {
+        }
+
+        /** Represents a Tiers. */
+        class Tiers {
+
+            /**
+             * Constructs a new Tiers.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.Tiers.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Tiers storeId. */
+            storeId: string;
+
+            /** Tiers retired. */
+            retired: flotilla.metadata.RetiredTier.$Properties[];
+
+            /** Tiers partitions. */
+            partitions: flotilla.metadata.PartitionTier.$Properties[];
+
+            /**
+             * Encodes the specified Tiers message. Does not implicitly {@link flotilla.metadata.Tiers.verify|verify} messages.
+             * @param message Tiers message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.Tiers.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Tiers message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.Tiers & flotilla.metadata.Tiers.$Shape} Tiers
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.Tiers & flotilla.metadata.Tiers.$Shape;
+        }
+
+        namespace Tiers {
+
+            /** Properties of a Tiers. */
+            interface $Properties {
+
+                /** Tiers storeId */
+                storeId?: (string|null);
+
+                /** Tiers retired */
+                retired?: (flotilla.metadata.RetiredTier.$Properties[]|null);
+
+                /** Tiers partitions */
+                partitions?: (flotilla.metadata.PartitionTier.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Tiers. */
+            type $Shape = flotilla.metadata.Tiers.$Properties;
         }
     }
 }

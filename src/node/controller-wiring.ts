@@ -2,7 +2,7 @@
 import { millis, present } from '../../raft/index.ts';
 import type { Incarnation, Millis, NodeId } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
-import { reportedSettings } from '../config/index.ts';
+import { reportedSettings, retentionInForce } from '../config/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { BrokerLife, ContactOf, Controller, RegisterBroker } from '../cluster/controller/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
@@ -32,6 +32,9 @@ export function controllerSettings(config: NodeConfig): ConstructorParameters<ty
       flush: config.flush,
       clusterId: config.clusterId,
       autopilot: config.autopilot.initialMode,
+      retention: (image, unit) =>
+        retentionInForce(image, `log.retention.${unit}`, unit === 'ms' ? topics.retentionMs : topics.retentionBytes),
+      refusesTiering: config.refusesTiering === true,
     },
   };
 }

@@ -126,7 +126,12 @@ function configure(read: ReadSettings): Configured {
   if (made.kind === 'invalid') return refuse(CONFIG, `bad configuration:\n  ${made.problems.join('\n  ')}`, '');
   const dataDirectory = absolutePath(made.config.dataDirectory);
   const limits = { ...made.config.limits, openFilesMax: segmentFilesMax(made.config.limits, openFileLimit()) };
-  return { config: { ...made.config, dataDirectory, limits }, settings: read.settings, warnings: read.warnings };
+  const refusesTiering = process.env['FLOTILLA_TEST_TIERING'] !== '1';
+  return {
+    config: { ...made.config, dataDirectory, limits, refusesTiering },
+    settings: read.settings,
+    warnings: read.warnings,
+  };
 }
 
 /** Null when no port uses TLS. */

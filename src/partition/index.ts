@@ -66,3 +66,4 @@ export { QueueHoles } from './recovery/queue-holes.ts';
 export { forceVoters, resetTerm } from './recovery/reset-quorum.ts';
 export { WITHHELD_REMEDY } from './hosting/withheld-topics.ts';
 export { exchangeVoterEnds } from './quorum/voter-ends.ts';
+export type { TierSettings } from './tier-settings.ts';

@@ -9,6 +9,7 @@ import {
   minInsyncReplicas,
   queueMode,
   setTopicConfig,
+  TIERED_SEGMENT_BYTES,
   topicConfig,
   topicConfigList,
   topicConfigNumber,
@@ -20,6 +21,8 @@ import { present } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { Compression } from '../../storage/compression/index.ts';
 import type { FlushPolicy, LogSettings } from '../../storage/index.ts';
+import { tierSettings } from './tier-settings.ts';
+import type { TierSettings } from './tier-settings.ts';
 import { BATCH_BYTES_LIMIT } from './writes/admission.ts';
 import type { AdmissionRules } from './writes/admission.ts';
 
@@ -37,6 +40,8 @@ export interface PartitionSettings {
   readonly queue?: QueueMode;
   /** A plain topic whose AMQP consumers believe the headers that the broker asserts. */
   readonly isStream?: true;
+  /** Present while the topic is tiered. */
+  readonly tier?: TierSettings;
 }
 
 /** What the node's own configuration says for topics that say nothing. */
@@ -86,6 +91,11 @@ function recompression(
   return { compression, gzipLevel: topicConfigNumber(image, topic, 'compression.gzip.level', node) };
 }
 
+function defaultSegmentLimit(topic: Topic): number {
+  if (topic.internal || queueMode(topic) === 'queue') return INTERNAL_SEGMENT_BYTES;
+  return topic.tier === undefined ? Infinity : TIERED_SEGMENT_BYTES;
+}
+
 /** An entry of the time index; one of the offset index is smaller. */
 const INDEX_ENTRY_BYTES = 12;
 
@@ -128,11 +138,9 @@ export function partitionSettings(
   const batchBytesMax = Math.min(BATCH_BYTES_LIMIT, set('max.message.bytes', defaults.batchBytesMax));
   const segmentBytesMax = set(
     'segment.bytes',
-    Math.min(
-      defaults.segmentBytes,
-      topic.internal || queue === 'queue' ? Math.max(INTERNAL_SEGMENT_BYTES, batchBytesMax) : Infinity,
-    ),
+    Math.min(defaults.segmentBytes, Math.max(defaultSegmentLimit(topic), batchBytesMax)),
   );
+  const total = retention(image, defaults, set);
   const indexIntervalBytes = topicConfigNumber(image, topic, 'index.interval.bytes', node);
   const indexBytesMax = topicConfigNumber(image, topic, 'segment.index.bytes', node);
   const partition = topic.partitions[index];
@@ -149,7 +157,7 @@ export function partitionSettings(
         finite(set('flush.ms', defaults.flushMs ?? Infinity)),
       ),
       segmentBytesMax: segmentBytes(segmentBytesMax, indexBytesMax, indexIntervalBytes),
-      ...retention(image, defaults, set),
+      ...total,
       indexIntervalBytes,
       compact,
       // An importing topic follows its source's log start instead.
@@ -177,6 +185,7 @@ export function partitionSettings(
     },
     ...(importing === undefined ? queue !== null && { queue } : { importing }),
     ...(isStreamTopic(image.routing, topic.name) && { isStream: true }),
+    ...tierSettings(image, topic, total, node),
     producerExpirationMs: integerOf(present(brokerConfig(image, null, PRODUCER_EXPIRATION), PRODUCER_EXPIRATION)),
     minInsyncReplicas: quorum || partition === undefined ? null : minInsyncReplicas(image, topic, partition),
   };

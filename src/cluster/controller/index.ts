@@ -74,3 +74,13 @@ export { defaultsUnmetWithout, shortfalls } from './autopilot/shortfalls.ts';
 export type { Shortfall } from './autopilot/shortfalls.ts';
 export { missingSurvivors } from './rescue/decide-rescue.ts';
 export { awaitingNodes } from './commands/await-nodes.ts';
+export type {
+  AdoptTierRanges,
+  RaiseLogStart,
+  RecordUpload,
+  ReplaceTierIndex,
+  TierAnswer,
+  TierCommand,
+  TierLeader,
+} from './tiers/decide-tier.ts';
+export type { StoreCheck } from './tiers/store-check.ts';

@@ -33,3 +33,4 @@ export {
   topicDetailsCost,
 } from './replica-charges.ts';
 export type { Purpose } from './replica-charges.ts';
+export { partitionTierBytes, tierBytes } from './tier-costs.ts';

@@ -109,6 +109,14 @@ export const STATE_KINDS = {
     costs: { entry: 512, character: 2 },
     remedy: 'delete unused users, ACLs or quotas',
   },
+  tiers: {
+    label: 'ranges of tiered topics',
+    share: 0.1,
+    isOffHeap: true,
+    // On every node. `partition`: also a retired tier. `entry`: a range, the start of a term, or a spanning transaction.
+    costs: { partition: 600, entry: 240 },
+    remedy: 'shorten the retention of tiered topics, raise their segment.ms',
+  },
 } as const satisfies Record<string, KindDefinition>;
 
 export type StateKind = keyof typeof STATE_KINDS;

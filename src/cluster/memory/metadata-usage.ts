@@ -9,6 +9,7 @@ import { describeNames } from './describe-names.ts';
 import { clusterLimit, STATE_KINDS } from './kinds.ts';
 import { ReplicaCharges, replicaLimit } from './replica-charges.ts';
 import type { StateMemory } from './state-memory.ts';
+import { tierBytes } from './tier-costs.ts';
 
 type Brokers = Pick<MetadataImage, 'brokers'>;
 
@@ -81,6 +82,11 @@ export function reportMetadataUsage(memory: StateMemory, self: NodeId, image: ()
       const { byId, subjects } = image().schemas;
       return `${byId.size} schemas in ${describeNames(subjects.size, 'subjects', subjects.keys())}`;
     },
+  });
+  memory.report('tiers', {
+    bytes: () => tierBytes(image().tiers),
+    limit: () => clusterLimit(image(), 'tiers'),
+    describe: () => `${image().tiers.entries} ranges and terms in ${image().tiers.partitions.size} partitions`,
   });
   memory.report('security', {
     bytes: () => securityBytes(image().security),

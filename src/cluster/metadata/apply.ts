@@ -31,6 +31,9 @@ import { applySchemaChange } from './schemas/state.ts';
 import { applySecurity } from './security-image.ts';
 import type { SecurityRecord } from './security-image.ts';
 import { withSubscription } from './subscriptions.ts';
+import { withEmptyTier, withoutRetiredTier, withRetiredTier, withTierChange } from './tier-apply.ts';
+import { isTierRecord } from './tiers.ts';
+import type { TierRecord } from './tiers.ts';
 
 /** A topic that this draft owns and may change. */
 interface TopicDraft {
@@ -60,6 +63,7 @@ interface Draft {
   schemas: MetadataImage['schemas'];
   mirrors: MetadataImage['mirrors'];
   backups: MetadataImage['backups'];
+  tiers: MetadataImage['tiers'];
   events: MetadataImage['events'];
   idBases: MetadataImage['idBases'];
   upgradedAt: number;
@@ -95,6 +99,7 @@ export function applyRecords(
     schemas: image.schemas,
     mirrors: image.mirrors,
     backups: image.backups,
+    tiers: image.tiers,
     events: image.events,
     idBases: image.idBases,
     upgradedAt: image.upgradedAt,
@@ -162,7 +167,39 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
   else if (record.kind === 'autopilot-set') draft.autopilot = record.state;
   else if (record.kind === 'rescue-set') setRescue(draft, record);
   else if (record.kind === 'placement-set') setPlacement(topicOf(draft, record.topicId), record.placement);
+  else if (isTierRecord(record)) applyTierRecord(draft, record);
   else applyOtherRecord(draft, record);
+}
+
+function applyTierRecord(draft: Draft, record: TierRecord): void {
+  switch (record.kind) {
+    case 'tier-changed':
+      draft.tiers = withTierChange(draft.tiers, record);
+      return;
+    case 'tier-set':
+      return setTier(draft, topicOf(draft, record.topicId), record.tierId);
+    case 'tier-store-set':
+      draft.tiers = { ...draft.tiers, storeId: record.storeId };
+      return;
+    case 'tier-forgotten':
+      draft.tiers = withoutRetiredTier(draft.tiers, record.tierId);
+      return;
+    case 'tier-barred': {
+      const touched = topicOf(draft, record.topicId);
+      touched.topic = { ...touched.topic, wasCompacted: true };
+      return;
+    }
+  }
+}
+
+function setTier(draft: Draft, touched: TopicDraft, tierId: string | null): void {
+  const { tier, ...topic } = touched.topic;
+  const partitions = touched.partitions.length;
+  if (tier !== undefined)
+    draft.tiers = withRetiredTier(draft.tiers, topic.id, { id: tier.id, topicName: topic.name, partitions });
+  touched.topic = tierId === null ? topic : { ...topic, tier: { id: tierId } };
+  if (tierId === null) return;
+  for (const { index } of touched.partitions) draft.tiers = withEmptyTier(draft.tiers, tierId, topic.id, index);
 }
 
 function setRescue(draft: Draft, { rescue }: RescueSet): void {
@@ -178,7 +215,7 @@ function setPlacement(touched: TopicDraft, placement: TopicPlacement): void {
   touched.topic = { ...touched.topic, placement };
 }
 
-type OtherRecord = Exclude<MetadataRecord, PartitionChanged | BrokerRecord | AutopilotRecord | RescueSet>;
+type OtherRecord = Exclude<MetadataRecord, PartitionChanged | BrokerRecord | AutopilotRecord | RescueSet | TierRecord>;
 
 function applyOtherRecord(draft: Draft, record: OtherRecord): void {
   switch (record.kind) {
@@ -267,6 +304,7 @@ function setFeatureLevel(draft: Draft, level: number, upgradedAt = draft.upgrade
 
 function removeTopic(draft: Draft, topicId: string, nextIdBase = 0): void {
   draft.routing = withoutTopic(draft.routing, topicOf(draft, topicId).topic.name);
+  setTier(draft, topicOf(draft, topicId), null);
   draft.topics.set(topicId, null);
   if (nextIdBase > 0) draft.idBases = raiseIdBase(draft.idBases, queueNumber(topicId), nextIdBase);
 }
@@ -360,6 +398,7 @@ function createPartition(draft: Draft, record: PartitionCreated): void {
     voters: replication === 'quorum' ? replicas.map((node) => voterOf(draft, node)) : [],
   };
   topic.partitions.push(partition);
+  if (topic.topic.tier !== undefined) draft.tiers = withEmptyTier(draft.tiers, topic.topic.tier.id, topicId, index);
 }
 
 function voterOf(draft: Draft, node: NodeId): Voter {
@@ -509,6 +548,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     schemas: draft.schemas,
     mirrors: draft.mirrors,
     backups: draft.backups,
+    tiers: draft.tiers,
     events: draft.events,
     idBases: draft.idBases,
     upgradedAt: draft.upgradedAt,

@@ -28,6 +28,8 @@ import { emptySchemas } from './schemas/state.ts';
 import type { SchemaState } from './schemas/state.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
+import { NO_TIERS } from './tiers.ts';
+import type { Tiers, TopicTier } from './tiers.ts';
 import type { ImportOwner } from './topic-import.ts';
 
 export type { ReportedVoters };
@@ -167,6 +169,10 @@ export interface Topic {
   readonly importing?: ImportOwner;
   /** Absent until it is first set. */
   readonly placement?: TopicPlacement;
+  /** Present while it has `remote.storage.enable=true`. Its partitions' state is in `MetadataImage.tiers`. */
+  readonly tier?: TopicTier;
+  /** Its cleanup policy has stopped including `compact`, since feature level 9. */
+  readonly wasCompacted?: true;
 }
 
 /** A data directory that a recovery has gone on without, and that has not registered since. */
@@ -212,6 +218,7 @@ export interface MetadataImage {
   /** Holds the credentials of their sources. */
   readonly mirrors: Mirrors;
   readonly backups: Backups;
+  readonly tiers: Tiers;
   /** Oldest first. */
   readonly events: readonly ClusterEvent[];
   /** By queue number, where the job ids of a new queue start. See `queue-number.ts`. */
@@ -248,6 +255,7 @@ export function emptyImage(): MetadataImage {
     schemas: emptySchemas(),
     mirrors: new Map(),
     backups: NO_BACKUPS,
+    tiers: NO_TIERS,
     events: [],
     idBases: PersistentMap.from(),
     upgradedAt: 0,

@@ -237,3 +237,24 @@ export { awaitsRescueElection, isBeyond, mayHoldRescueLoss, mayLoseRecords, runn
 export type { ForcedQuorum, OffsetSpan, Rescue, RescuedPartition } from './rescue.ts';
 export { isReplacedDirectory, lostDirectoriesAfter } from './lost-directories.ts';
 export { lastLossTerm } from './loss-terms.ts';
+export { partitionTier, rangeAt, rangeIndexAt, tierChanges, tierTermAt, tierTermEnd, unchangedTier } from './tiers.ts';
+export type {
+  PartitionTier,
+  RetiredTier,
+  SpanningTransaction,
+  TermStart,
+  TierChange,
+  TierChanged,
+  TierRange,
+  Tiers,
+  TopicTier,
+} from './tiers.ts';
+export { changedTier, tierEntries } from './tier-apply.ts';
+export {
+  COPY_DISABLE,
+  DELETE_ON_DISABLE,
+  REMOTE_STORAGE,
+  SAME_AS_TOTAL,
+  TIERED_SEGMENT_BYTES,
+  wantsTiering,
+} from './tier-config.ts';

@@ -39,6 +39,9 @@ import { readEvent, writeEvent } from './cluster-events.ts';
 import { readDemotion, writeDemotion } from './demotion.ts';
 import { uncheckedFlag } from './unchecked-leader.ts';
 import { readSubscription, writeSubscription } from './subscriptions.ts';
+import { readTierRecord, writeTierRecord } from './tier-codec.ts';
+import { isTierRecord } from './tiers.ts';
+import type { TierRecord } from './tiers.ts';
 import { readImportOwner } from './topic-import.ts';
 
 /** A decoded record, or why it cannot be applied; the node then stops, it must not guess. */
@@ -48,15 +51,19 @@ export type DecodedRecord =
 
 /** Bytes of one record; fresh, owned by the caller. */
 export function encodeRecord(record: MetadataRecord): Uint8Array {
-  const message = isAutopilotRecord(record) ? autopilotMessage(record) : recordMessage(record);
-  return wire.MetadataRecord.encode(message, new WellFormedWriter()).finish();
+  return wire.MetadataRecord.encode(messageOf(record), new WellFormedWriter()).finish();
+}
+
+function messageOf(record: MetadataRecord): RecordMessage {
+  if (isTierRecord(record)) return { tier: writeTierRecord(record) };
+  return isAutopilotRecord(record) ? autopilotMessage(record) : recordMessage(record);
 }
 
 /** Reads what {@link encodeRecord} wrote, of this version or another. Never throws. */
 export function decodeRecord(bytes: Uint8Array): DecodedRecord {
   try {
     const message = wire.MetadataRecord.decode(new RepairingReader(bytes));
-    const record = readRecord(message) ?? readAutopilotRecord(message);
+    const record = message.tier ? readTierRecord(message.tier) : (readRecord(message) ?? readAutopilotRecord(message));
     if (record === null)
       return { kind: 'invalid', reason: 'unknown kind of metadata record (written by a newer version?)' };
     if (record.kind === 'feature-level-set' && !supportsLevel(READABLE_LEVELS, record.level)) {
@@ -103,7 +110,7 @@ function brokerMessage(record: Extract<MetadataRecord, { readonly kind: `broker-
   }
 }
 
-function recordMessage(record: Exclude<MetadataRecord, AutopilotRecord>): RecordMessage {
+function recordMessage(record: Exclude<MetadataRecord, AutopilotRecord | TierRecord>): RecordMessage {
   switch (record.kind) {
     case 'cluster-created':
       return { clusterCreated: { clusterId: record.clusterId } };

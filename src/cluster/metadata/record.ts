@@ -32,6 +32,7 @@ import type { SecurityRecord } from './security-image.ts';
 import type { GapsSet } from './gaps.ts';
 import type { OverridesSet } from './overrides.ts';
 import type { SubscriptionSet } from './subscriptions.ts';
+import type { TierRecord } from './tiers.ts';
 import type { ImportOwner } from './topic-import.ts';
 
 /** Who leads from now on; the four always change together. */
@@ -181,6 +182,7 @@ export type MetadataRecord =
   | MirrorRecord
   | BackupsSet
   | RescueSet
+  | TierRecord
   | AutopilotRecord
   | { readonly kind: 'cluster-event'; readonly event: ClusterEvent }
   | { readonly kind: 'routing-changed'; readonly change: RoutingChange }

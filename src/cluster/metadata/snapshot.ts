@@ -43,6 +43,7 @@ import { readRouting, writeRouting } from './routing/codec.ts';
 import { readSchemas, writeSchemas } from './schemas/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
 import { readSubscriptions, writeSubscriptions } from './subscriptions.ts';
+import { readTiers, writeTiers } from './tier-codec.ts';
 import { readImportOwner } from './topic-import.ts';
 
 export type DecodedImage =
@@ -106,7 +107,16 @@ export function* encodeImageSteps(image: MetadataImage): Steps<Uint8Array> {
     rescue: image.rescue ? writeRescue(image.rescue) : null,
     forcedQuorum: image.forcedQuorum ?? null,
   };
-  return Buffer.concat([...pieces, wire.Image.encode(rest).finish()]);
+  return Buffer.concat([...pieces, wire.Image.encode(rest).finish(), ...(yield* encodeTiers(image))]);
+}
+
+function* encodeTiers({ tiers }: MetadataImage): Steps<readonly Uint8Array[]> {
+  const pieces: Uint8Array[] = [];
+  for (const piece of writeTiers(tiers)) {
+    pieces.push(wire.Image.encode({ tiers: [piece] }).finish());
+    yield;
+  }
+  return pieces;
 }
 
 function* writeTopic(topic: Topic) {
@@ -121,6 +131,8 @@ function* writeTopic(topic: Topic) {
     subscriptions: writeSubscriptions(topic),
     importing: topic.importing ?? null,
     placement: topic.placement ? writePlacement(topic.placement) : null,
+    tierId: topic.tier?.id ?? null,
+    wasCompacted: topic.wasCompacted ?? null,
   };
 }
 
@@ -163,6 +175,8 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
       ...readGaps(each.gaps),
       ...readImportOwner(each.importing),
       ...(each.placement && { placement: readPlacement(each.placement) }),
+      ...(each.tierId ? { tier: { id: each.tierId } } : {}),
+      ...(each.wasCompacted === true && { wasCompacted: each.wasCompacted }),
     };
     return withOverridden(topic, readOverridden(each.overridden));
   });
@@ -190,6 +204,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     schemas: readSchemas(message.schemas),
     mirrors: readMirrors(message.mirrors),
     backups: readBackups(message.backups),
+    tiers: readTiers(message.tiers),
     events: (message.events ?? []).map(readEvent),
     idBases: PersistentMap.from(message.idBases.map(({ queueNumber, base }) => [String(queueNumber ?? 0), base ?? 0])),
     upgradedAt: message.upgradedAt,

@@ -1,5 +1,5 @@
 /**
- * Every topic config of Kafka 4.3, and our own: honoured, or ignored (its doc begins with that word), or refused but for its default.
+ * Every topic config of Kafka 4.3, and our own: honoured, or ignored (its doc begins with that word).
  *
  * A topic's effective value is its own, else the cluster's (dynamic, "default broker"), else the built-in default
  * (effective-config.ts). Keys that are not here are refused by name.
@@ -8,6 +8,7 @@ import { INT32_MAX, LONG_MAX, invalidConfigValue } from './config-definition.ts'
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
 import { QUEUE_CONFIGS } from './queue-config.ts';
 import { invalidRackList, PREFERRED_RACKS } from './rack-list.ts';
+import { TIER_CONFIGS } from './tier-config.ts';
 
 const boolean: ConfigType = { kind: 'boolean' };
 const milliseconds: ConfigType = { kind: 'integer', min: 0, max: LONG_MAX };
@@ -28,12 +29,6 @@ function topicConfig(
   doc: string,
 ): ConfigDefinition {
   return { key, type, default: fallback, clusterKey, doc, dynamic: key !== 'replication' };
-}
-
-/** A config of something that is not here: described, and refused but for its default. */
-function notHere(key: string, value: string, what: string): ConfigDefinition {
-  const type = { kind: 'choice', values: [value] } as const;
-  return topicConfig(key, type, value, null, `Only the default is accepted: ${what} is not supported.`);
 }
 
 /** In the order in which they are described. */
@@ -178,11 +173,7 @@ export const TOPIC_CONFIGS: readonly ConfigDefinition[] = [
     'min.insync.replicas',
     'Minimum in-sync replicas for a write with acks=all. Default: 2 if the replication factor is at least 3, otherwise 1.',
   ),
-  notHere('local.retention.bytes', '-2', 'tiered storage'),
-  notHere('local.retention.ms', '-2', 'tiered storage'),
-  notHere('remote.log.copy.disable', 'false', 'tiered storage'),
-  notHere('remote.log.delete.on.disable', 'false', 'tiered storage'),
-  notHere('remote.storage.enable', 'false', 'tiered storage'),
+  ...TIER_CONFIGS,
   topicConfig(
     'follower.replication.throttled.replicas',
     replicaList,
@@ -224,7 +215,7 @@ export const TOPIC_CONFIGS: readonly ConfigDefinition[] = [
     { kind: 'integer', min: 1_048_576, max: INT32_MAX },
     '1073741824',
     'log.segment.bytes',
-    'Size at which a new segment is rolled.',
+    'Size at which a new segment is rolled. Tiered topics default to at most 64 MiB.',
   ),
   topicConfig(
     'segment.index.bytes',

@@ -3,6 +3,7 @@ import type { MetadataImage } from '../../metadata/index.ts';
 import { withQuorumIsrs } from '../elections/quorum-isr.ts';
 import { withSettingsReview } from '../membership/settings-rules.ts';
 import { withThrottleReset } from '../reassignment/decide-reassignment.ts';
+import { withTierRecords } from '../tiers/tier-records.ts';
 import type { AnswerOf, Command } from './command.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { COMMANDS } from './table.ts';
@@ -15,7 +16,9 @@ export function decide<C extends Command>(
 ): Decision<AnswerOf<C>> {
   // TypeScript cannot tie the row to the type parameter.
   const { records, answer } = (DECIDERS[command.kind].decide as unknown as Decider<C>)(image, command, context);
-  return { records: withThrottleReset(image, withQuorumIsrs(image, withSettingsReview(image, records))), answer };
+  const store = 'store' in command ? command.store : undefined;
+  const reviewed = withSettingsReview(image, withTierRecords(image, records, context.random, store));
+  return { records: withThrottleReset(image, withQuorumIsrs(image, reviewed)), answer };
 }
 
 type Decider<C extends Command> = (image: MetadataImage, command: C, context: DecisionContext) => Decision<AnswerOf<C>>;

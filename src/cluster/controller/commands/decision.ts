@@ -32,6 +32,9 @@ export interface ControllerDefaults {
   readonly clusterId?: string | null;
   /** The mode of a cluster that this controller founds. Default: off. */
   readonly autopilot?: AutopilotMode;
+  /** The nodes' retention, for topics that set none. Default: the built-in one. */
+  readonly retention?: (image: MetadataImage, unit: 'ms' | 'bytes') => number;
+  readonly refusesTiering?: boolean;
 }
 
 export interface MemberVersion {

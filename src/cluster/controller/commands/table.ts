@@ -25,6 +25,8 @@ import { CHANGE_ROUTING } from '../routing/decide-routing.ts';
 import { ALTER_USERS, CREATE_ACLS, DELETE_ACLS } from '../security/decide-access.ts';
 import { CHANGE_ACCOUNTS } from '../security/decide-accounts.ts';
 import { ALTER_QUOTAS } from '../security/decide-quota.ts';
+import { FORGET_TIER } from '../tiers/decide-forget.ts';
+import { ADOPT_TIER_RANGES, RAISE_LOG_START, RECORD_UPLOAD, REPLACE_TIER_INDEX } from '../tiers/decide-tier.ts';
 import { ALTER_CONFIGS } from '../topics/decide-config.ts';
 import { FINISH_IMPORT } from '../topics/decide-import.ts';
 import { CHANGE_MIRROR } from '../topics/decide-mirror.ts';
@@ -56,12 +58,17 @@ export const COMMANDS = {
   'raise-feature-level': RAISE_FEATURE_LEVEL,
   'unregister-broker': UNREGISTER_BROKER,
   'change-voter': CHANGE_VOTER,
+  'forget-tier': FORGET_TIER,
   // From brokers.
   'report-quorum-voters': REPORT_QUORUM_VOTERS,
   'report-quorum-leader': REPORT_QUORUM_LEADER,
   'report-failed-replicas': REPORT_FAILED_REPLICAS,
   'accept-loss': ACCEPT_LOSS,
   'change-gaps': CHANGE_GAPS,
+  'record-upload': RECORD_UPLOAD,
+  'replace-tier-index': REPLACE_TIER_INDEX,
+  'adopt-tier-ranges': ADOPT_TIER_RANGES,
+  'raise-log-start': RAISE_LOG_START,
   'allocate-producer-ids': ALLOCATE_PRODUCER_IDS,
   'register-broker': REGISTER_BROKER,
   'broker-heartbeat': BROKER_HEARTBEAT,

@@ -40,6 +40,9 @@ import { done, refusal } from '../commands/refusal.ts';
 import { refuseRepeated, repeated } from '../commands/repeated.ts';
 import type { ItemResult, Refusal } from '../commands/refusal.ts';
 import * as is from '../commands/shapes.ts';
+import { storeCheck } from '../tiers/store-check.ts';
+import type { StoreCheck } from '../tiers/store-check.ts';
+import { TierGate } from '../tiers/tier-gate.ts';
 
 type ResourceChange = AlterConfigs['resources'][number];
 
@@ -74,6 +77,7 @@ export interface AlterConfigs {
     readonly changes: readonly ConfigChange[];
   }[];
   readonly validateOnly: boolean;
+  readonly store?: StoreCheck;
 }
 
 export const ALTER_CONFIGS: AdminEntry<AlterConfigs, readonly ItemResult[]> = {
@@ -97,6 +101,7 @@ export const ALTER_CONFIGS: AdminEntry<AlterConfigs, readonly ItemResult[]> = {
       }),
     ),
     validateOnly: is.flag,
+    store: storeCheck(),
   }),
   decide: decideAlterConfigs,
 };
@@ -109,9 +114,10 @@ export function decideAlterConfigs(
   const records: MetadataRecord[] = [];
   const twice = repeated(command.resources.map(({ resource }) => describeResource(resource)));
   const room = new ConfigRoom(image, () => context.totals.room(image));
+  const tiers = new TierGate(image, { defaults: context.defaults, store: command.store });
   const answer = command.resources.map((change): ItemResult => {
     const name = describeResource(change.resource);
-    const result = twice.has(name) ? refuseRepeated(name) : alterResource(image, change, room);
+    const result = twice.has(name) ? refuseRepeated(name) : alterResource(image, change, room, tiers);
     if ('reason' in result) return { kind: 'refused', refusal: result };
     records.push(...result);
     return done(null);
@@ -130,11 +136,15 @@ function alterResource(
   image: MetadataImage,
   change: ResourceChange,
   room: ConfigRoom,
+  tiers: TierGate,
 ): readonly MetadataRecord[] | Refusal {
   const target = findTarget(image, change.resource);
   if ('reason' in target) return target;
   const records = changesOf(image, target, change);
-  return 'reason' in records ? records : (room.admit(target.scope, target.configs, records) ?? records);
+  if ('reason' in records) return records;
+  const refused = tiers.refuse(target.scope, records) ?? room.admit(target.scope, target.configs, records);
+  if (refused === null) tiers.accept(records);
+  return refused ?? records;
 }
 
 function changesOf(image: MetadataImage, target: Target, change: ResourceChange): readonly MetadataRecord[] | Refusal {

@@ -57,6 +57,10 @@ import type { Shape } from '../commands/shapes.ts';
 import type { Addition, ReplicaRoom } from '../placement/replica-room.ts';
 import { addLoad, invalidAssignments, partitionCreated, place } from '../placement/topic-placement.ts';
 import type { Assignments, Load } from '../placement/topic-placement.ts';
+import { storeCheck } from '../tiers/store-check.ts';
+import type { StoreCheck } from '../tiers/store-check.ts';
+import { invalidTiering } from '../tiers/tier-rules.ts';
+import type { TierContext } from '../tiers/tier-rules.ts';
 import type { TopicTotals } from './topic-totals.ts';
 
 const QUEUE_ID_DRAWS_MAX = 1000;
@@ -91,6 +95,7 @@ export interface CreateTopics {
   readonly kind: 'create-topics';
   readonly topics: readonly NewTopic[];
   readonly validateOnly: boolean;
+  readonly store?: StoreCheck;
 }
 
 export interface CreatedTopic {
@@ -130,6 +135,7 @@ export const CREATE_TOPICS: AdminEntry<CreateTopics, readonly ItemResult<Created
       }),
     ),
     validateOnly: is.flag,
+    store: storeCheck(),
   }),
   decide: decideCreateTopics,
 };
@@ -152,7 +158,7 @@ export function decideCreateTopics(
   const twice = repeated(command.topics.map(({ name }) => collisionKey(name)));
   const answer = command.topics.map((topic): ItemResult<CreatedTopic> => {
     if (twice.has(collisionKey(topic.name))) return { kind: 'refused', refusal: refuseRepeated(`topic ${topic.name}`) };
-    const result = createTopic(image, topic, progress, context);
+    const result = createTopic(image, topic, progress, { ...context, store: command.store });
     return 'reason' in result ? { kind: 'refused', refusal: result } : done(result);
   });
   return { records: command.validateOnly ? [] : progress.records, answer };
@@ -162,7 +168,7 @@ function createTopic(
   image: MetadataImage,
   topic: NewTopic,
   progress: Progress,
-  context: DecisionContext,
+  context: DecisionContext & TierContext,
 ): CreatedTopic | Refusal {
   const configs = withDefaultReplication(image, topic, topic.configs.map(tidied));
   const existing = image.topicsByName.get(topic.name);
@@ -190,7 +196,8 @@ function createTopic(
   const leaderRacks = preferredRacks(image, configured);
   const assignments = assign(image, topic, progress, { ...context, leaderRacks });
   if ('reason' in assignments) return assignments;
-  const conflict = invalidKeyLimit({ name: topic.name, ...configured }, assignments.length);
+  const candidate = { name: topic.name, internal: topic.internal, ...configured };
+  const conflict = invalidKeyLimit(candidate, assignments.length) ?? invalidTiering(image, candidate, context);
   if (conflict !== null) return refusal('invalid-config', conflict);
   const addition = additionOf(configured, 1, assignments);
   const full = refuseMemory(image, topic, assignments.length, progress.room, addition);

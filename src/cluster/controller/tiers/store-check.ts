@@ -1,0 +1,27 @@
+/** What the sender of a command found when it tested the store, before tiering is turned on. */
+import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
+import * as is from '../commands/shapes.ts';
+import type { Shape } from '../commands/shapes.ts';
+
+/** The id in the store's marker, or why the store cannot be used. */
+export type StoreCheck = { readonly id: string } | { readonly problem: string };
+
+export function storeCheck(): Shape {
+  const [passed, failed] = [is.object({ id: is.name }), is.object({ problem: is.name })];
+  return is.optional((value, path) => (failed(value, path) === null ? null : passed(value, path)));
+}
+
+function isStoreInUse({ tiers }: MetadataImage): boolean {
+  return tiers.storeId !== null && tiers.partitions.size + tiers.retired.size > 0;
+}
+
+/** Null if tiering may be turned on. */
+export function invalidStore(check: StoreCheck | undefined): string | null {
+  return check !== undefined && 'problem' in check ? check.problem : null;
+}
+
+/** An operator may change to another store while no tier has objects. */
+export function storeRecords(image: MetadataImage, check: StoreCheck | undefined): readonly MetadataRecord[] {
+  if (check === undefined || !('id' in check) || isStoreInUse(image) || check.id === image.tiers.storeId) return [];
+  return [{ kind: 'tier-store-set', storeId: check.id }];
+}

@@ -1,0 +1,14 @@
+/** What the metadata of tiered storage is charged. */
+import { tierEntries } from '../metadata/index.ts';
+import type { PartitionTier, Tiers } from '../metadata/index.ts';
+import { STATE_KINDS } from './kinds.ts';
+
+export function partitionTierBytes(tier: PartitionTier): number {
+  const { partition, entry } = STATE_KINDS.tiers.costs;
+  return partition + tierEntries(tier) * entry;
+}
+
+export function tierBytes({ partitions, retired, entries }: Tiers): number {
+  const { partition, entry } = STATE_KINDS.tiers.costs;
+  return (partitions.size + retired.size) * partition + entries * entry;
+}
