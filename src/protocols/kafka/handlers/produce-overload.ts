@@ -29,11 +29,18 @@ interface Send {
   readonly budget: WorkBudget;
   /** False for acks=0, which its client never sends again. */
   readonly isRetried: boolean;
+  /** Whether the batch's idempotent producer has gone on to a later connection, where it repeats the batch. */
+  readonly isReplaced?: () => boolean;
 }
 
 const ABANDONED = {
   kind: 'overloaded',
   reason: 'the node is overloaded: a batch waited beyond its timeout, and its client has disconnected',
+} as const;
+
+const REPLACED = {
+  kind: 'overloaded',
+  reason: 'the node is overloaded, and the producer of this batch has continued on another connection',
 } as const;
 
 /** The request whose timeout has made the client close. Null while it is connected, and if it has sent and left. */
@@ -86,13 +93,20 @@ function holdMsOf({ broker, context }: Send): number {
   return Math.abs(leftMs) < marginMs ? Math.ceil(leftMs + marginMs) : 0;
 }
 
+/** A node that is short of memory does not read its sockets, so this is often the first sign that a client has timed out. */
+function refuseReplaced({ broker, isRetried, isReplaced }: Send): PartitionRefusal | null {
+  if (!isRetried || isReplaced?.() !== true) return null;
+  Scheduler.of(broker.clock).stats.refused += 1;
+  return REPLACED;
+}
+
 interface Held {
   readonly kind: 'held';
   readonly ms: number;
 }
 
 function interruption(send: Send): PartitionRefusal | Held | null {
-  const refusal = refuseOverload(send);
+  const refusal = refuseOverload(send) ?? refuseReplaced(send);
   const ms = refusal === null ? holdMsOf(send) : 0;
   return ms > 0 ? { kind: 'held', ms } : refusal;
 }

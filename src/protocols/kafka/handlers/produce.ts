@@ -35,6 +35,7 @@ import type { BrokerView } from './broker-view.ts';
 import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
 import { isStaleCopy, refuseOverload, throttleMsOf, unlessOverloaded } from './produce-overload.ts';
+import { ProducerConnections } from './producer-connections.ts';
 import { ProduceRefusals } from './produce-refusals.ts';
 import type { SentBatch } from './produce-refusals.ts';
 import { ProduceVerification } from './produce-verification.ts';
@@ -274,6 +275,7 @@ interface Producing {
   readonly verification: ProduceVerification | null;
   readonly pending: PendingProduce;
   readonly refusals: ProduceRefusals;
+  readonly connections: ProducerConnections;
 }
 
 type Settle = (response: PartitionResponse) => void;
@@ -307,7 +309,7 @@ function produceOne(
   asked: Asked,
   settle: Settle,
 ): Promise<void> | void {
-  const { broker, context, acks, verification, refusals } = producing;
+  const { broker, context, budget, acks, isRetried, verification, refusals } = producing;
   const { index, records, placedAmong } = asked;
   const target = targetOf(broker, topic, asked, context);
   if (records === null)
@@ -346,7 +348,8 @@ function produceOne(
   const rules = target.partition.settings.admission;
   const isPlain = ((bytes[ATTRIBUTES_AT] ?? 0) & COMPRESSION_BITS) === 0 && rules.compression === undefined;
   if (isPlain && bytes.length <= DIRECT_BYTES_MAX) return append(target);
-  const admission = unlessOverloaded(producing, () =>
+  const isReplaced = producing.connections.watch(target.partition, producer, context.backlog);
+  const admission = unlessOverloaded({ broker, context, budget, isRetried, isReplaced }, () =>
     admitClientBatch(bytes, rules, version, broker.clock.wallNow(), broker.clock.pendingStepMs),
   );
   if (!(admission instanceof Promise)) return append(target, admission);
@@ -373,6 +376,7 @@ function* produceAll(producing: Producing, request: ProduceRequest): Appends {
 
 export function produceHandler(broker: BrokerView, coordinator: TransactionVerifier = NO_COORDINATOR): ApiHandler {
   const order = new AppendOrder();
+  const connections = new ProducerConnections();
   const refusalsByConnection = new WeakMap<WorkBudget, ProduceRefusals>();
   const verifier = retriableWhileImpaired(coordinator, broker.serving);
   const handle = (request: ProduceRequest, context: RequestContext): Result | Promise<Result> => {
@@ -391,7 +395,7 @@ export function produceHandler(broker: BrokerView, coordinator: TransactionVerif
     const appending = order.run(
       context.remote,
       produceAll(
-        { broker, context, budget, acks, isRetried: request.acks !== 0, verification, pending, refusals },
+        { broker, context, budget, acks, isRetried: request.acks !== 0, verification, pending, refusals, connections },
         request,
       ),
     );

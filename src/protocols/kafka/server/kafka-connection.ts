@@ -123,15 +123,7 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #usesSasl: boolean;
   readonly #account: ClientConnection['account'];
   readonly #throttle: ConnectionThrottle;
-  readonly #sends: ConnectionSends = {
-    left: null,
-    isPatient: false,
-    areStopped: false,
-    stop: (reason: string): void => {
-      this.#sends.areStopped = true;
-      this.#connection.reportDrop(reason);
-    },
-  };
+  readonly #sends: ConnectionSends;
   #closed = false;
   #left: LeftRequests<Turn> | null = null;
   /** Set while the locks of this client's lost consumers wait for this connection to get as far as `turn`. */
@@ -154,6 +146,16 @@ export class KafkaConnection implements Session<Buffer> {
     this.#budget.isOverdue = this.#isOverdue;
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
+    this.#sends = {
+      connectionId: connection.id,
+      left: null,
+      isPatient: false,
+      areStopped: false,
+      stop: (reason: string): void => {
+        this.#sends.areStopped = true;
+        connection.reportDrop(reason);
+      },
+    };
   }
 
   isBusy(): boolean {

@@ -3,6 +3,8 @@ import type { WorkBudget } from '../../../../storage/index.ts';
 
 /** Shared by the produce requests of one connection. */
 export interface ConnectionSends {
+  /** A later connection has a higher one. */
+  readonly connectionId: number;
   /** Set when it has closed: its oldest unanswered produce request, and how long it was certainly open after that arrived. */
   left: { readonly oldest: SendBacklog; readonly openMs: number } | null;
   /** It has stayed open beyond a request's timeout, so its client's own timeout is longer. */

@@ -5,6 +5,8 @@ import { produceHandler } from '../../../../src/protocols/kafka/handlers/index.t
 import { LeftRequestsByClient } from '../../../../src/protocols/kafka/server/left-requests.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../../../storage/batch/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';
+import { keepingSink } from '../../../replication/replica/fake-transport.ts';
+import { testClients } from '../../../server/test-clients.ts';
 import { frameOf, gone, serverRig } from '../server/fake-connection.ts';
 import { HandlerRig } from './handler-rig.ts';
 
@@ -14,7 +16,10 @@ async function node(leftRequests?) {
   const rig = new HandlerRig();
   const hosted = await rig.host(1, 0);
   const { clock } = rig;
-  const client = serverRig({ pendingRequestsMax: 64 }, [produceHandler(rig.broker)], { clock, leftRequests });
+  const handlers = [produceHandler(rig.broker)];
+  const client = serverRig({ pendingRequestsMax: 64 }, handlers, { clock, leftRequests });
+  const clients = testClients({ clock, log: keepingSink().sink });
+  const connect = (remote) => serverRig({ pendingRequestsMax: 64 }, handlers, { clock, clients, remote });
   const scheduler = Scheduler.of(clock);
   let id = 0;
   const produce = ({ sequence, producerId = 7, acks = -1, timeoutMs = 1000, isLarge = false } = {}) => {
@@ -68,6 +73,7 @@ async function node(leftRequests?) {
   return {
     rig,
     client,
+    connect,
     clock,
     scheduler,
     produce,
@@ -255,6 +261,24 @@ it.each([
   other.group.endLongJob();
   await settle();
   expect(logEnd()).toBe(end);
+});
+
+it.each([
+  ['its producer', 2, 7, 3],
+  ['another producer', 0, 8, 5],
+])('when %s sends on a later connection, drops %i costly batches of an open one', async (_, drops, producerId, end) => {
+  const { connect, scheduler, produce, settle, logEnd } = await node();
+  const [earlier, later] = [connect('10.0.0.9:1'), connect('10.0.0.9:2')];
+  const other = scheduler.client();
+  for (let jobs = 0; jobs < 2; jobs += 1) void other.group.beginLongJob(other);
+  earlier.send(...[0, 1].map((sequence) => produce({ sequence, isLarge: true })));
+  await settle();
+  later.send(...[0, 1, 2].map((sequence) => produce({ sequence, producerId, isLarge: true })));
+  await settle();
+  expect(logEnd()).toBe(0);
+  for (let jobs = 0; jobs < 2; jobs += 1) other.group.endLongJob();
+  await settle();
+  expect([scheduler.stats.refused, logEnd()]).toEqual([drops, end]);
 });
 
 it('refuses the batches behind one that was refused before its partition existed, and takes their retries', async () => {

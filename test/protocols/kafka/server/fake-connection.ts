@@ -146,10 +146,11 @@ export function serverRig(
     readonly clock?: TestClock;
     readonly clients?: ClientServer;
     readonly leftRequests?: LeftRequestsByClient;
+    readonly remote?: string;
   } = {},
 ): ServerRig {
   const clock = shared.clock ?? new TestClock();
-  const connection = new FakeConnection();
+  const connection = new FakeConnection(shared.remote);
   const produces = new HeldHandler();
   const fetches = new HeldHandler();
   const { sink, lines } = keepingSink();
