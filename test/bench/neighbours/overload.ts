@@ -4,6 +4,7 @@ import type { RealCluster } from '../../../chaos/testing.ts';
 import { ClientError, refuseUnlessOk } from '../../../src/client/index.ts';
 import type { KafkaClient } from '../../../src/client/index.ts';
 import { API_TABLE } from '../../../src/kafka-wire/index.ts';
+import type { Encodable, ProduceResponse } from '../../../src/kafka-wire/index.ts';
 import { readBatchHeader, writeBatchHeader } from '../../../storage/batch/index.ts';
 import { BUSY_TOPIC, clicksBatch, connectProducers, IN_FLIGHT_MAX } from './busy-clients.ts';
 
@@ -35,6 +36,16 @@ async function handshake(producer: Producer, state: { readonly isRunning: boolea
 function failed(error: unknown): false {
   if (error instanceof ClientError) return false;
   throw error;
+}
+
+/** As Kafka's Java client does, it closes the connection when a request times out, even if earlier ones were just answered. */
+async function produceOrClose(
+  client: KafkaClient,
+  request: Encodable<typeof API_TABLE.produce.schema.request>,
+): Promise<ProduceResponse> {
+  const link = await client.link(1);
+  const timer = setTimeout(() => link.close(new ClientError('timeout', 'a produce request timed out')), TIMEOUT_MS);
+  return link.request(API_TABLE.produce.schema, request, TIMEOUT_MS).finally(() => clearTimeout(timer));
 }
 
 export interface Overload {
@@ -76,9 +87,10 @@ export async function offer(cluster: RealCluster, batchesPerSecond: number, isId
     const topicId = client.metadata.topics.get(BUSY_TOPIC)?.id ?? '';
     const request = { acks: -1, timeoutMs: TIMEOUT_MS, topicData: [{ name: BUSY_TOPIC, topicId, partitionData }] };
     const sentAt = performance.now();
-    const isStored = await client
-      .on(1, API_TABLE.produce.schema, request, TIMEOUT_MS)
-      .then(({ responses }) => responses[0]?.partitionResponses[0]?.errorCode === 0, failed);
+    const isStored = await produceOrClose(client, request).then(
+      ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode === 0,
+      failed,
+    );
     const isFirstResult = (isStored || !isIdempotent) && unacknowledged.delete(sent);
     if (isStored && isFirstResult && performance.now() - sentAt <= TIMEOUT_MS) state.acknowledged += 1;
     if (isStored || !producer.isReady) return;
