@@ -19,9 +19,8 @@ const SWEEP_EVERY_MS = 30_000;
 /** Added for each wait and claim of a sweep, which bounds the share of time that they cost. */
 const PAUSE_MS_PER_CHECK = 2;
 const SWEEP_PAGE = 128;
-/** A child can finish before the marker of its transaction has reached its parent. */
-const PREPARED_POLL_MS = 10;
-const PREPARED_POLLS = 20;
+/** A child can finish before the marker of its transaction has reached its parent. The pause doubles from 1 ms. */
+const PREPARED_POLLS = 9;
 
 /** Why a claim is checked. Each includes the ones before it. */
 const FINISHED = 0;
@@ -192,7 +191,7 @@ export class WaitKeeper implements WaitListener {
       if (place === null || place === 'deleted') return place && 'ended';
       const answer = await this.#calls.waits.ask(place, question);
       if (answer !== 'prepared' || polls === PREPARED_POLLS || this.#subscription.closed) return answer;
-      await sleep(clock, PREPARED_POLL_MS, this.#sleeps);
+      await sleep(clock, 2 ** (polls - 1), this.#sleeps);
     }
   }
 
