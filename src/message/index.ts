@@ -13,7 +13,15 @@ export {
   USER_ID_HEADER,
   withoutAsserted,
 } from './header-names.ts';
-export { dueTime, headerText, invalidHeaders, optionHeaders, readOptions, textHeader } from './message-options.ts';
+export {
+  decodeHeader,
+  dueTime,
+  headerText,
+  invalidHeaders,
+  optionHeaders,
+  readOptions,
+  textHeader,
+} from './message-options.ts';
 export type { MessageOptions } from './message-options.ts';
 export { deadLetterHeaders, originHeaders, readDeadLetter, readOrigin } from './origin.ts';
 export type { Origin } from './origin.ts';

@@ -1,37 +1,24 @@
 /** Finds the bindings of one exchange that a message takes. It follows the table by differences, and is never rebuilt. */
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { PersistentMap } from '../../../cluster/metadata/index.ts';
-import { canonical, isHashType, routingTypeOf, SQL_FILTER_ARGUMENT } from '../../../cluster/metadata/routing/index.ts';
-import type { Arguments, Binding, Exchange } from '../../../cluster/metadata/routing/index.ts';
-import { compileSqlFilter, headerText } from '../../../message/index.ts';
+import { isHashType, routingTypeOf, SQL_FILTER_ARGUMENT } from '../../../cluster/metadata/routing/index.ts';
+import type { Binding, Exchange } from '../../../cluster/metadata/routing/index.ts';
+import { compileSqlFilter } from '../../../message/index.ts';
 import { HashPicker } from './hash-picker.ts';
+import { headerKeys, headersTest, requiredKeys } from './header-bindings.ts';
 import { TopicTrie } from './topic-trie.ts';
 
 type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
-
-function headersTest(given: Arguments): HeaderTest {
-  const mode = typeof given['x-match'] === 'string' ? given['x-match'] : 'all';
-  const isCompared = (name: string): boolean =>
-    !name.startsWith('x-') || (mode.endsWith('-with-x') && name !== 'x-match' && name !== SQL_FILTER_ARGUMENT);
-  const tests = Object.entries(given)
-    .filter(([name]) => isCompared(name))
-    .map(([name, value]): HeaderTest => {
-      if (value === null) return (headers) => headers.some(({ key }) => key === name);
-      const text = typeof value === 'string' ? value : canonical(value);
-      return (headers) => headerText(headers, name) === text;
-    });
-  return mode.startsWith('any')
-    ? (headers) => tests.some((test) => test(headers))
-    : (headers) => tests.every((test) => test(headers));
-}
 
 export class ExchangeMatcher {
   readonly #type: unknown;
   readonly #isReachable: (binding: Binding) => boolean;
   readonly #picker: HashPicker | null;
   readonly #trie = new TopicTrie<Binding>();
-  /** A fanout or headers exchange keeps all bindings under the empty key. */
+  /** A fanout exchange keeps all bindings under the empty key. */
   readonly #byKey = new Map<string, Set<Binding>>();
+  /** Where a headers exchange has put each binding in `#byKey`. */
+  readonly #headerKeys = new Map<Binding, readonly string[]>();
   readonly #tests = new Map<Binding, readonly HeaderTest[]>();
   #bindings: ReadonlyMap<string, Binding> = PersistentMap.from();
 
@@ -62,10 +49,7 @@ export class ExchangeMatcher {
       const picked = this.#picker.pick(keys, headers, (each) => this.#isReachable(each) && this.#passes(each, headers));
       return picked === undefined ? [] : [picked];
     }
-    const found =
-      this.#type === 'topic'
-        ? keys.flatMap((key) => this.#trie.match(key))
-        : (this.#type === 'direct' ? keys : ['']).flatMap((key) => [...(this.#byKey.get(key) ?? [])]);
+    const found = this.#candidates(keys, headers);
     return this.readsHeaders ? found.filter((binding) => this.#passes(binding, headers)) : found;
   }
 
@@ -73,8 +57,15 @@ export class ExchangeMatcher {
     return this.#tests.get(binding)?.every((test) => test(headers)) ?? true;
   }
 
-  #keyOf(binding: Binding): string {
-    return this.#type === 'direct' ? binding.routingKey : '';
+  #candidates(keys: readonly string[], headers: readonly RecordHeader[]): readonly Binding[] {
+    const under = (key: string): Binding[] => [...(this.#byKey.get(key) ?? [])];
+    if (this.#type === 'topic') return keys.flatMap((key) => this.#trie.match(key));
+    if (this.#type === 'headers') return [...new Set(headerKeys(headers).flatMap(under))];
+    return this.#type === 'direct' ? keys.flatMap(under) : under('');
+  }
+
+  #keysOf(binding: Binding): readonly string[] {
+    return this.#headerKeys.get(binding) ?? [this.#type === 'direct' ? binding.routingKey : ''];
   }
 
   #add(binding: Binding): void {
@@ -85,16 +76,20 @@ export class ExchangeMatcher {
     if (tests.length > 0) this.#tests.set(binding, tests);
     if (this.#picker !== null) return this.#picker.add(binding);
     if (this.#type === 'topic') return this.#trie.add(binding.routingKey, binding);
-    const key = this.#keyOf(binding);
-    this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Binding>()).add(binding));
+    const sharing = (key: string): number => this.#byKey.get(key)?.size ?? 0;
+    if (this.#type === 'headers') this.#headerKeys.set(binding, requiredKeys(binding.arguments, sharing));
+    for (const key of this.#keysOf(binding))
+      this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Binding>()).add(binding));
   }
 
   #remove(binding: Binding): void {
     this.#tests.delete(binding);
     if (this.#picker !== null) return this.#picker.delete(binding);
     if (this.#type === 'topic') return this.#trie.delete(binding.routingKey, binding);
-    const key = this.#keyOf(binding);
-    const same = this.#byKey.get(key);
-    if (same?.delete(binding) === true && same.size === 0) this.#byKey.delete(key);
+    for (const key of this.#keysOf(binding)) {
+      const same = this.#byKey.get(key);
+      if (same?.delete(binding) === true && same.size === 0) this.#byKey.delete(key);
+    }
+    this.#headerKeys.delete(binding);
   }
 }
