@@ -10,6 +10,7 @@
 import type { Clock } from '../ports/index.ts';
 import { watchRate } from './arrivals.ts';
 import type { Arrivals } from './arrivals.ts';
+import { TurbofanPacing } from './turbofan-pacing.ts';
 
 /** In a second. Heartbeats bring less than a tenth of it. */
 const TRAFFIC_BYTES = 16 << 10;
@@ -35,11 +36,14 @@ const CALL_COUNT_FLAGS: OptimizationFlags = {
     '--invocation-count-for-turbofan=500',
     '--invocation-count-for-maglev=100',
     '--max-inlined-bytecode-size-cumulative=2500',
+    // Otherwise code that Maglev makes while TurboFan is off would never ask for it.
+    '--force-emit-interrupt-budget-checks',
   ],
   defaults: [
     '--invocation-count-for-turbofan=3000',
     '--invocation-count-for-maglev=400',
     '--max-inlined-bytecode-size-cumulative=920',
+    '--no-force-emit-interrupt-budget-checks',
   ],
 };
 
@@ -71,7 +75,13 @@ export function followTraffic(network: Arrivals, clock: Clock, setEager: (isEage
 export function optimizeEarly(network: Arrivals, clock: Clock): void {
   const { eager, defaults } = optimizationFlags(process.versions.node);
   const { setFlagsFromString } = process.getBuiltinModule('node:v8');
+  const hasMaglev = eager === CALL_COUNT_FLAGS.eager && Reflect.get(process.config.variables, 'v8_enable_maglev') === 1;
+  const pacing = new TurbofanPacing(clock, (isEnabled) =>
+    setFlagsFromString(isEnabled ? '--turbofan' : '--no-turbofan'),
+  );
   followTraffic(network, clock, (isEager) => {
+    if (!isEager) pacing.stop();
     for (const flag of isEager ? eager : defaults) setFlagsFromString(flag);
+    if (isEager && hasMaglev) pacing.start();
   });
 }

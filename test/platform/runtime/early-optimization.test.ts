@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { followTraffic, optimizationFlags } from '../../../src/platform/runtime/early-optimization.ts';
 import { TestClock } from '../../coordinators/groups/test-clock.ts';
 
-const nameOf = (flag: string): string | undefined => flag.split('=')[0];
+const nameOf = (flag: string): string | undefined => flag.replace('--no-', '--').split('=')[0];
 
 it('sets only flags that the running V8 lists, and restores its defaults', () => {
   const listed = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' }).match(/(?<=default: )--\S+/g);
@@ -15,7 +15,7 @@ it('sets only flags that the running V8 lists, and restores its defaults', () =>
 
 it.each([
   ['20.19.0', 1],
-  ['26.10.0', 3],
+  ['26.10.0', 4],
   ['99.0.0', 0],
 ])('has for Node %s so many flags: %i', (version, count) => {
   expect(optimizationFlags(version).eager).toHaveLength(count);
