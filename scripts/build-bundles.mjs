@@ -64,6 +64,9 @@ const apart = {
     bundler.onResolve({ filter: /\/tier\/engine\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './tier.js', external: true } : undefined,
     );
+    bundler.onResolve({ filter: /\/runtime\/stores\/index\.ts$/ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { path: './stores.js', external: true } : undefined,
+    );
     bundler.onResolve({ filter: /\/schema\/registry\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './schema-registry.js', external: true } : undefined,
     );
@@ -165,6 +168,7 @@ async function buildPrograms(target, plugins) {
       ...protocolEntries(),
       mirror: 'src/mirror/engine/index.ts',
       tier: 'src/tier/engine/index.ts',
+      stores: 'src/platform/runtime/stores/index.ts',
       tools: 'src/cli/commands/tools.ts',
       issue: 'src/platform/runtime/issue.ts',
       'http-api': 'src/protocols/http/api/index.ts',

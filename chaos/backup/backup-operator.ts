@@ -24,7 +24,7 @@ import { checkBackup, nameOf, promisedBy } from './check-backup.ts';
 import type { TakenBackup } from './check-backup.ts';
 import { CommittedHistory } from './committed-history.ts';
 import type { Reach } from './markers.ts';
-import { MemoryStore } from './memory-store.ts';
+import { SimBackupStore } from './sim-backup-store.ts';
 import type { BackupShape } from './shape.ts';
 
 const HOLD_MS = 3000;
@@ -37,7 +37,7 @@ const PARTIAL_CALL_MS = 1600;
 const FINAL_ATTEMPTS = 3;
 
 export interface SavedBackup extends TakenBackup {
-  readonly store: MemoryStore;
+  readonly store: SimBackupStore;
 }
 
 export class BackupOperator implements Worker {
@@ -53,7 +53,7 @@ export class BackupOperator implements Worker {
   readonly #reach: Reach;
   readonly #ports: Ports;
   readonly #random: Random;
-  readonly #store: MemoryStore;
+  readonly #store: SimBackupStore;
   readonly #loops: Promise<unknown>;
   /** When each killed backup ended. */
   readonly #killedAt: number[] = [];
@@ -67,7 +67,7 @@ export class BackupOperator implements Worker {
     this.committed = new CommittedHistory(stage.cluster);
     this.#ports = stage.cluster.clientPorts(this.name);
     this.#random = stage.random(this.name);
-    this.#store = new MemoryStore(this.#ports.clock);
+    this.#store = new SimBackupStore(this.#ports.clock);
     const loops = [
       this.#repeat(shape.backups.restMs, () => this.#backUp(shape.backups.interrupts, shape.backups.salvages)),
     ];
@@ -104,7 +104,7 @@ export class BackupOperator implements Worker {
   }
 
   #saved(backup: TakenBackup): SavedBackup {
-    return { ...backup, store: new MemoryStore(this.#ports.clock, undefined, new Map(this.#store.objects)) };
+    return { ...backup, store: new SimBackupStore(this.#ports.clock, undefined, new Map(this.#store.objects)) };
   }
 
   async #repeat(restMs: number, action: () => Promise<unknown>): Promise<void> {

@@ -1,4 +1,5 @@
 /** Deletes old backups, then the chunks that no remaining one needs. In that order, a kill leaves every listed backup whole. */
+import { TEMPORARY_FOLDER } from '../platform/ports/index.ts';
 import { BackupError, DAMAGE, orFailure } from './backup-error.ts';
 import { markedDigests, markKey } from './damage-marks.ts';
 import { backupTime, blobsOf, isPartial } from './manifest.ts';
@@ -7,7 +8,6 @@ import { blobKey } from './repository.ts';
 import type { Repository } from './repository.ts';
 import { LOCK_EXPIRY_MS, RepositoryLock } from './repository-lock.ts';
 import type { LockOptions } from './repository-lock.ts';
-import { TEMPORARY_FOLDER } from './store.ts';
 import { lostManifestText } from './verify.ts';
 import { forEachLimited } from './workers.ts';
 

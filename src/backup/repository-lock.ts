@@ -7,10 +7,10 @@
 import { Buffer } from 'node:buffer';
 import { millis } from '../../raft/index.ts';
 import { sleep } from '../platform/ports/index.ts';
-import type { Clock, Timer } from '../platform/ports/index.ts';
+import type { StoredObject, Clock, Timer } from '../platform/ports/index.ts';
 import { BackupError } from './backup-error.ts';
 import type { BackupCrypto } from './envelope.ts';
-import type { BackupStore, StoredObject } from './store.ts';
+import type { BackupStore } from './store.ts';
 
 export interface LockOptions {
   readonly store: BackupStore;

@@ -35,7 +35,8 @@ function watchOutput(outputIsResult: boolean): void {
 async function cliErrorFor(error: unknown): Promise<CliError | null> {
   if (error instanceof CliError) return error;
   if (!(error instanceof Error)) return null;
-  if (error.name === 'BackupError') return (await import('./backup/exit-codes.ts')).backupFailure(error);
+  if (error.name === 'BackupError' || error.name === 'StoreError')
+    return (await import('./backup/exit-codes.ts')).backupFailure(error);
   if (error.name !== 'ClientError') return fileRefusal(error);
   const { ClientError } = await import('../client/index.ts');
   const { cliErrorOf } = await import('./exit-code.ts');

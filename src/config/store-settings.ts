@@ -1,6 +1,7 @@
 /** The settings that name the store of tiered storage. Keys and tokens are no settings: they come from the environment or a role. */
 import { isBucket } from '../platform/ports/index.ts';
-import type { S3Settings, StoreSettings } from '../platform/ports/index.ts';
+import type { StoreSettings } from '../platform/ports/index.ts';
+import { S3_SETTING_KEYS, settingName, storeProblem } from '../platform/store-settings/index.ts';
 import type { Setting } from './setting.ts';
 
 export const STORE_SETTINGS = {
@@ -51,22 +52,15 @@ export const STORE_SETTINGS = {
 
 type Key = keyof typeof STORE_SETTINGS;
 
-const S3_KEYS = {
-  endpoint: 'remote.storage.s3.endpoint',
-  region: 'remote.storage.s3.region',
-  addressing: 'remote.storage.s3.addressing',
-  credentials: 'remote.storage.s3.credentials',
-  sse: 'remote.storage.s3.sse',
-  kmsKeyId: 'remote.storage.s3.kms.key.id',
-  proxy: 'remote.storage.s3.proxy',
-} as const satisfies Record<keyof S3Settings, Key>;
-
 /** Null if the node has no store. */
 export function storeSettings(text: (key: Key) => string | null, problems: string[]): StoreSettings | null {
   const location = text('remote.storage.location');
-  const given = Object.entries(S3_KEYS).filter(([, key]) => text(key) !== null);
+  const given = Object.entries(S3_SETTING_KEYS).filter(([, key]) => text(key) !== null);
   if (location === null || !isBucket(location))
     for (const [, key] of given) problems.push(`${key} needs remote.storage.location=s3://BUCKET/PREFIX`);
   if (location === null) return null;
-  return { location, s3: Object.fromEntries(given.map(([name, key]) => [name, text(key)])) };
+  const store = { location, s3: Object.fromEntries(given.map(([name, key]) => [name, text(key)])) };
+  const problem = storeProblem(store, settingName);
+  if (problem !== null) problems.push([problem.message, problem.next].filter(Boolean).join(': '));
+  return store;
 }

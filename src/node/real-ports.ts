@@ -21,6 +21,7 @@ import {
   NodeWorker,
 } from '../platform/runtime/index.ts';
 import type { listenTcp, NodeLogOptions } from '../platform/runtime/index.ts';
+import { settingName } from '../platform/store-settings/index.ts';
 
 export interface RealPorts {
   readonly ports: Ports;
@@ -56,7 +57,11 @@ export function realPorts(
       patterns: new NodePatterns(),
       cron: new NodeCron(),
       crypto: new NodeCrypto(),
-      objectStore: () => Promise.reject(new Error('this build has no store clients')),
+      objectStore: async (settings) => {
+        const { openStore } = await import('../platform/runtime/stores/index.ts');
+        const node = { warn: (message: string) => sink.log('warn', message) };
+        return openStore(settings, { environment: process.env, named: settingName, node });
+      },
     },
     log: output,
     network,

@@ -1,6 +1,6 @@
 /** The cluster's side of a backup: the cut, the pause of commits, the hold, and reads through failures. */
 import { describe, expect, it } from 'vitest';
-import { MemoryStore } from '../../chaos/backup/memory-store.ts';
+import { SimBackupStore } from '../../chaos/backup/sim-backup-store.ts';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import type { SimClusterOptions } from '../../chaos/cluster/index.ts';
 import { nodeId, present } from '../../raft/index.ts';
@@ -154,7 +154,7 @@ describe('the hold of a backup', () => {
     await write('a');
     const { clock, crypto } = cluster.clientPorts('store');
     let isHung = false;
-    const store = new MemoryStore(clock, (_call, key) => {
+    const store = new SimBackupStore(clock, (_call, key) => {
       isHung ||= key.startsWith('chunks/');
       return isHung ? new Promise(() => undefined) : undefined;
     });

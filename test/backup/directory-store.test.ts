@@ -1,17 +1,18 @@
-/** The directory store on the real file system. */
+/** A repository's directory on the real file system. */
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { DirectoryStore } from '../../src/cli/backup/directory-store.ts';
+import { repositoryPorts } from '../../src/cli/backup/open-repository.ts';
 import { seededBytes } from '../seed.ts';
 
 describe('the directory store', () => {
   const folder = mkdtempSync(join(tmpdir(), 'flotilla-backup-'));
+  const storeAt = async (path: string) => (await repositoryPorts({ to: join(folder, path) })).store;
   afterAll(() => rmSync(folder, { recursive: true }));
 
   it('creates private files and directories, and only when it writes', async () => {
-    const store = new DirectoryStore(join(folder, 'new/repository'));
+    const store = await storeAt('new/repository');
     await store.delete('backups/none');
     expect([await store.get('chunks/aa/one'), await store.list('chunks'), readdirSync(folder)]).toEqual([null, [], []]);
     await Promise.all(
@@ -31,7 +32,7 @@ describe('the directory store', () => {
   });
 
   it('stores objects of any size whole when they are written at the same time', async () => {
-    const store = new DirectoryStore(join(folder, 'large'));
+    const store = await storeAt('large');
     const objects = [0, 2 ** 20, 2 ** 20 + 1, 3 * 2 ** 20].map((size) => seededBytes(size));
     await Promise.all(objects.map((bytes, index) => store.put(`chunks/aa/${index}`, bytes)));
     for (const [index, bytes] of objects.entries())
@@ -39,11 +40,11 @@ describe('the directory store', () => {
   });
 
   it('names the cause of a failed write, and leaves no temporary file', async () => {
-    const store = new DirectoryStore(join(folder, 'blocked'));
+    const store = await storeAt('blocked');
     await store.put('backups/one', Buffer.from('x'));
     await expect(store.put('backups', Buffer.from('x'))).rejects.toMatchObject({ kind: 'store' });
     expect(await store.list('tmp')).toEqual([]);
     writeFileSync(join(folder, 'file'), '');
-    await expect(new DirectoryStore(join(folder, 'file')).put('a/b', Buffer.from('x'))).rejects.toThrow('ENOTDIR');
+    await expect((await storeAt('file')).put('a/b', Buffer.from('x'))).rejects.toThrow('ENOTDIR');
   });
 });

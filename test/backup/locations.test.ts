@@ -1,7 +1,8 @@
 /** Locations, S3 options and key files that the backup commands accept and refuse. Nothing here sends a request. */
 import { expect, it } from 'vitest';
 import { repositoryPorts } from '../../src/cli/backup/open-repository.ts';
-import { awsCredentials } from '../../src/cli/backup/s3-credentials.ts';
+import { flagName } from '../../src/cli/backup/open-store.ts';
+import { awsCredentials } from '../../src/platform/runtime/stores/s3-credentials.ts';
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
 const s3Endpoint = 'http://127.0.0.1:1';
@@ -47,8 +48,10 @@ it("names the package with AWS's providers if it is missing, and passes on their
   const missing = (): never => {
     throw Object.assign(new Error('not found'), { code: 'MODULE_NOT_FOUND' });
   };
-  expect(() => awsCredentials('test-1', missing)).toThrow('needs the package @aws-sdk/credential-provider-node');
-  const failing = awsCredentials('test-1', () => ({
+  expect(() => awsCredentials('test-1', flagName, missing)).toThrow(
+    'needs the package @aws-sdk/credential-provider-node',
+  );
+  const failing = awsCredentials('test-1', flagName, () => ({
     defaultProvider: () => () => Promise.reject(new Error('no role')),
   }));
   await expect(failing()).rejects.toMatchObject({ kind: 'denied', message: 'cannot get AWS credentials: no role' });

@@ -1,6 +1,6 @@
 /** A model cluster that serves cuts of in-memory logs, and a repository on virtual time. */
-import { MemoryStore } from '../../chaos/backup/memory-store.ts';
-import type { StoreHook } from '../../chaos/backup/memory-store.ts';
+import { SimBackupStore } from '../../chaos/backup/sim-backup-store.ts';
+import type { StoreHook } from '../../chaos/backup/sim-backup-store.ts';
 import { World } from '../../chaos/sim/index.ts';
 import { SimCrypto } from '../../chaos/sim/sim-crypto.ts';
 import { batchesIn, createBackup, pruneBackups, readPartition, Repository } from '../../src/backup/index.ts';
@@ -93,7 +93,7 @@ export class Rig {
   readonly world = new World({ seed: 'backup' });
   readonly clock = this.world.machine('operator').ports().clock;
   readonly crypto = new SimCrypto('backup');
-  readonly store = new MemoryStore(this.clock);
+  readonly store = new SimBackupStore(this.clock);
   readonly logs = new Map<string, ModelLog>();
   readonly notices: string[] = [];
   readonly outcomes: string[] = [];

@@ -1,10 +1,16 @@
 /** The S3 store against a scripted server on loopback. `npm run task -- backup:s3` uses a real one. */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { BackupError } from '../../src/backup/index.ts';
-import { S3Store } from '../../src/cli/backup/s3-store.ts';
+import { BackupStore } from '../../src/backup/index.ts';
+import { flagName } from '../../src/cli/backup/open-store.ts';
+import { RetryingStore } from '../../src/cli/backup/retrying-store.ts';
+import { StoreError } from '../../src/platform/ports/index.ts';
+import { S3Store } from '../../src/platform/runtime/stores/s3-store.ts';
+import { seededBytes } from '../seed.ts';
 
 describe('the S3 store', () => {
   type Step = (response: ServerResponse) => void;
@@ -40,19 +46,23 @@ describe('the S3 store', () => {
       request.resume().on('end', () => steps[Math.min(requests.push(request), steps.length) - 1]?.(response)),
     );
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const store = new S3Store({
+    const port = new S3Store({
+      named: flagName,
       endpoint: new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
       region: 'test-1',
       bucket: 'bucket',
       prefix: 'a&b c/',
       credentials: () => Promise.resolve({ accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'token' }),
+      idleTimeoutMs: 20_000,
+      ...overrides,
+    });
+    const retrying = new RetryingStore(port, {
       retryForMs: 600_000,
       now: () => pauses.reduce((sum, ms) => sum + ms, 0),
-      idleTimeoutMs: 20_000,
       sleep: (ms) => Promise.resolve(void pauses.push(ms)),
       ...overrides,
     });
-    return { store, requests, pauses };
+    return { port, store: new BackupStore(retrying), requests, pauses };
   }
 
   it('sends a plain signed body, again after overload and a reset', async () => {
@@ -148,10 +158,10 @@ describe('the S3 store', () => {
 
   it('retries a credential provider that has worked before', async () => {
     const works = [false, true, false, true];
-    const down = new BackupError('denied', 'cannot get AWS credentials', '');
+    const down = new StoreError('denied', 'cannot get AWS credentials', '');
     overrides = { credentials: () => (works.shift() ? Promise.resolve(keys('token')) : Promise.reject(down)) };
     const { store } = await scripted(reply(200, 'read'));
-    await expect(store.get('one')).rejects.toBe(down);
+    await expect(store.get('one')).rejects.toMatchObject({ kind: 'denied', cause: down });
     expect([await store.get('one'), await store.get('one')].map(String)).toEqual(['read', 'read']);
   });
 
@@ -168,6 +178,45 @@ describe('the S3 store', () => {
       trickle(response);
     });
     await expect(store.get('one')).rejects.toMatchObject({ kind: 'interrupted' });
+  });
+
+  it('makes one attempt, and ends it at the deadline or on the signal', async () => {
+    const cancel = new AbortController();
+    const closed: Promise<unknown>[] = [];
+    const cancelled: Step = (response) => {
+      closed.push(once(response, 'close'));
+      cancel.abort();
+    };
+    const { port, requests } = await scripted(failure(503, 'SlowDown'), cancelled, () => undefined);
+    await expect(port.put('one', Buffer.from('abc'))).rejects.toMatchObject({ kind: 'unreachable' });
+    await expect(port.list('', { signal: cancel.signal })).rejects.toMatchObject({ kind: 'cancelled' });
+    await expect(port.delete('one', { signal: cancel.signal })).rejects.toMatchObject({ kind: 'cancelled' });
+    expect([requests.length, (await Promise.all(closed)).length]).toEqual([2, 1]);
+    await expect(port.get('one', { bytesMax: 9, timeoutMs: 20 })).rejects.toThrow('no response in 20 ms');
+  });
+
+  it('stops reading at the expected size, but still reads an error', async () => {
+    const announced: Step = (response) => response.writeHead(200, { 'content-length': 2 ** 40 }).write('.');
+    const { port } = await scripted(announced, trickle, failure(404, 'NoSuchKey'), reply(200, 'abc'));
+    for (const kind of ['too-large', 'too-large', 'missing'])
+      await expect(port.get('one', { bytesMax: 3 })).rejects.toMatchObject({ kind });
+    expect(String(await port.get('one', { bytesMax: 3 }))).toBe('abc');
+  });
+
+  it('sends the checksums of a body that it hashes in slices', async () => {
+    const { port, requests } = await scripted(reply(200));
+    const body = seededBytes(300_001);
+    await port.put('one', body);
+    expect(requests[0]?.headers).toMatchObject({
+      'content-md5': createHash('md5').update(body).digest('base64'),
+      'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
+    });
+  });
+
+  it('lists one level, from a given key', async () => {
+    const { port, requests } = await scripted(page('<CommonPrefixes><Prefix>a&amp;b c/two/</Prefix></CommonPrefixes>'));
+    expect(await port.list('', { shallow: true, after: 'one' })).toEqual({ objects: [], folders: ['two'], next: null });
+    expect(requests[0]?.url).toBe('/bucket?list-type=2&prefix=a%26b%20c%2F&delimiter=%2F&start-after=a%26b%20c%2Fone');
   });
 
   it('lists every page', async () => {

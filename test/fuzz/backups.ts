@@ -1,5 +1,5 @@
 /** The backup reader. Each input replaces one object of a repository, and gets a valid checksum so that it reaches the parser. */
-import { MemoryStore } from '../../chaos/backup/memory-store.ts';
+import { SimBackupStore } from '../../chaos/backup/sim-backup-store.ts';
 import type { Random } from '../../raft/index.ts';
 import { envelopeFor, sealWithChecksum } from '../../src/backup/envelope.ts';
 import { BackupError, batchesIn, Repository, verifyBackups } from '../../src/backup/index.ts';
@@ -87,7 +87,7 @@ function manifestOf(parts: Parts): Manifest {
 }
 
 async function read(parts: Parts): Promise<string> {
-  const store = new MemoryStore({ wallNow: () => 0 });
+  const store = new SimBackupStore({ wallNow: () => 0 });
   const key = `${parts.spare === undefined ? 'backups' : 'spare'}/${ID}`;
   await store.put('repository.json', parts.descriptor);
   await store.put(key, sealWithChecksum(envelope, key, parts.spare ?? parts.manifest ?? json(manifestOf(parts))));

@@ -1,5 +1,5 @@
 /** Backs up a simulated cluster into memory, and restores it into the same or a second cluster. */
-import { MemoryStore } from '../../chaos/backup/memory-store.ts';
+import { SimBackupStore } from '../../chaos/backup/sim-backup-store.ts';
 import type { SimClusterOptions } from '../../chaos/cluster/index.ts';
 import { SimCrypto } from '../../chaos/sim/sim-crypto.ts';
 import { Stage } from '../../chaos/workload/index.ts';
@@ -18,10 +18,10 @@ export const clientOf = ({ cluster }: Pick<Stage, 'cluster'>): KafkaClient => cl
 
 export class Backup {
   readonly source: Pick<Stage, 'cluster'>;
-  readonly store: MemoryStore;
+  readonly store: SimBackupStore;
   readonly manifest: Manifest;
 
-  constructor(source: Pick<Stage, 'cluster'>, store: MemoryStore, manifest: Manifest) {
+  constructor(source: Pick<Stage, 'cluster'>, store: SimBackupStore, manifest: Manifest) {
     this.source = source;
     this.store = store;
     this.manifest = manifest;
@@ -31,7 +31,7 @@ export class Backup {
     source: Pick<Stage, 'cluster'>,
     client = clientOf(source),
     cut: Parameters<typeof beginBackup>[1] = {},
-    store = new MemoryStore(client.ports.clock),
+    store = new SimBackupStore(client.ports.clock),
   ): Promise<Backup> {
     const { clock } = client.ports;
     const options = { store, clock, crypto, encryption: null, chunkBytes: 300, begin: () => beginBackup(client, cut) };

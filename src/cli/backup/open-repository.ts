@@ -1,13 +1,12 @@
 /** Turns the location, key and S3 options of a backup command into a repository, and `--at` into one of its backups. */
-import { backupTime, BackupError, Repository } from '../../backup/index.ts';
-import type { BackupStore, RepositoryOptions } from '../../backup/index.ts';
-import { absolutePath, NodeCrypto } from '../../platform/runtime/index.ts';
-import { CliError, EXIT } from '../exit-code.ts';
-import { DirectoryStore } from './directory-store.ts';
+import { backupTime, BackupError, BackupStore, Repository } from '../../backup/index.ts';
+import type { RepositoryOptions } from '../../backup/index.ts';
+import { NodeCrypto } from '../../platform/runtime/index.ts';
+import type { Environment } from '../../platform/store-settings/index.ts';
 import { readKeyFile } from './encryption.ts';
-import { s3StoreAt } from './s3-location.ts';
-import type { Environment, S3Flags } from './s3-location.ts';
-import type { StoreControls } from './s3-store.ts';
+import { createdOnWrite, openStoreAt } from './open-store.ts';
+import type { S3Flags } from './open-store.ts';
+import type { StoreControls } from './retrying-store.ts';
 
 export interface RepositoryFlags extends S3Flags {
   readonly to?: string;
@@ -20,9 +19,9 @@ export async function repositoryPorts(
   environment: Environment = process.env,
   controls: StoreControls = {},
 ): Promise<RepositoryOptions> {
-  const store = storeAt(flags.to ?? flags.from ?? '', flags, environment, controls);
+  const store = await openStoreAt(flags.to ?? flags.from ?? '', flags, controls, environment);
   return {
-    store,
+    store: new BackupStore(createdOnWrite(store)),
     crypto: new NodeCrypto(),
     encryption: flags.keyFile === undefined ? null : await readKeyFile(flags.keyFile),
   };
@@ -30,20 +29,6 @@ export async function repositoryPorts(
 
 export async function openRepository(flags: RepositoryFlags, controls?: StoreControls): Promise<Repository> {
   return Repository.open(await repositoryPorts(flags, process.env, controls));
-}
-
-function storeAt(
-  location: string,
-  flags: RepositoryFlags,
-  environment: Environment,
-  controls: StoreControls,
-): BackupStore {
-  if (location.startsWith('s3://')) return s3StoreAt(location, flags, environment, controls);
-  if (location === '' || /^([a-z][a-z\d+.-]*:\/\/|s3:)/i.test(location))
-    throw new CliError(EXIT.usage, 'the location must be a directory or s3://BUCKET/PREFIX');
-  if (Object.keys(flags).some((name) => name.startsWith('s3')))
-    throw new CliError(EXIT.usage, `the --s3 options need an s3:// location, but ${location} is a directory`);
-  return new DirectoryStore(absolutePath(location));
 }
 
 export const timeText = (timeMs: number): string => new Date(timeMs).toISOString();

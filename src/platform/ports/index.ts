@@ -15,6 +15,7 @@ export type { BodyProgress, HttpAnswer, HttpAnswerer, HttpRequest, HttpSocket, H
 export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-port.ts';
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, isLoopback, ListenError } from './network.ts';
+export { Lane } from './lane.ts';
 export { longNow } from './long-periods.ts';
 export {
   describeStoreError,
@@ -29,6 +30,7 @@ export {
   TEMPORARY_FOLDER,
 } from './object-store.ts';
 export type {
+  DeleteCall,
   GetCall,
   ListCall,
   ObjectStore,

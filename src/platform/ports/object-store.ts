@@ -1,6 +1,6 @@
 /**
  * The `ObjectStore` port: a flat set of named objects in a bucket or a directory, for backups and tiered storage.
- * Real: `src/platform/stores`. Simulated: `chaos/sim/sim-store.ts`.
+ * Real: `src/platform/runtime/stores`. Simulated: `chaos/sim/sim-store.ts`.
  *
  * Each call is one attempt, and fails with a {@link StoreError}. A write or a delete that failed may still take effect, even later.
  */
@@ -25,6 +25,11 @@ export interface GetCall extends StoreCall {
 export interface PutCall extends StoreCall {
   /** The SHA-256 of the bytes, if the caller has it. It saves computing it again. */
   readonly sha256?: Uint8Array | undefined;
+}
+
+export interface DeleteCall extends StoreCall {
+  /** The object may come back after a power loss, which saves a directory one sync. */
+  readonly mayReappear?: boolean | undefined;
 }
 
 export interface ListCall extends StoreCall {
@@ -66,7 +71,7 @@ export interface ObjectStore {
   /** One page of the objects whose keys start with `folder/`. The final slash is optional, and the empty string is the root. */
   list(folder: string, call?: ListCall): Promise<StorePage>;
   /** Succeeds if there is no such object. */
-  delete(key: string, call?: StoreCall): Promise<void>;
+  delete(key: string, call?: DeleteCall): Promise<void>;
 }
 
 export interface S3Settings {
@@ -109,11 +114,14 @@ export class StoreError extends Error {
   readonly kind: StoreErrorKind;
   /** What to do next; may be empty. */
   readonly next: string;
+  /** A server answered, so the endpoint is one. */
+  readonly isResponse: boolean;
 
-  constructor(kind: StoreErrorKind, message: string, next = '', options?: ErrorOptions) {
+  constructor(kind: StoreErrorKind, message: string, next = '', options?: ErrorOptions & { isResponse?: boolean }) {
     super(message, options);
     this.kind = kind;
     this.next = next;
+    this.isResponse = options?.isResponse ?? false;
   }
 }
 
@@ -151,10 +159,13 @@ export async function* listPages(
   folder: string,
   call: ListCall = {},
 ): AsyncGenerator<StorePage> {
+  const seen = new Set<string | null>();
   let cursor = call.cursor ?? null;
   do {
     const page = await store.list(folder, { ...call, cursor });
     yield page;
+    seen.add(cursor);
     cursor = page.next;
+    if (cursor !== null && seen.has(cursor)) throw new StoreError('failed', `the listing of ${folder} repeats a page`);
   } while (cursor !== null);
 }

@@ -1,7 +1,7 @@
 /** Restoring backups in simulated clusters: what comes back, what is refused, and a restore that is interrupted. */
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { MemoryStore } from '../../../chaos/backup/memory-store.ts';
+import { SimBackupStore } from '../../../chaos/backup/sim-backup-store.ts';
 import type { Stage } from '../../../chaos/workload/index.ts';
 import { blobsOf } from '../../../src/backup/index.ts';
 import { blobKey } from '../../../src/backup/repository.ts';
@@ -751,7 +751,7 @@ it('restores the repository that the first format wrote', async () => {
   for (const key of ['repository.json', ...blobsOf(manifest).map(({ digest }) => blobKey(digest))])
     objects.set(key, { contents: await repository.store.get(key), modifiedMs: 0 });
   await tell(ONE, async (stage) => {
-    const store = new MemoryStore({ wallNow: () => 0 }, undefined, objects);
+    const store = new SimBackupStore({ wallNow: () => 0 }, undefined, objects);
     await new Backup(stage, store, manifest).restore(stage);
     expect((await new Rig(stage).values('orders')).sort().join('')).toBe('12345678');
     expect(await offsetsOf(stage, 'billing')).toEqual(['orders-0@3']);

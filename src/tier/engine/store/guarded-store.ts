@@ -8,10 +8,9 @@
  *
  * A call's timeout begins when it is sent. Only its signal ends the wait before that.
  */
-import { isBucket, isStoreError, StoreError } from '../../../platform/ports/index.ts';
+import { isBucket, isStoreError, Lane, StoreError } from '../../../platform/ports/index.ts';
 import type { ObjectStore, Ports, StoreCall, StoreSettings } from '../../../platform/ports/index.ts';
 import { Backoff } from './backoff.ts';
-import { Lane } from './lane.ts';
 import { requireMarker } from './marker.ts';
 
 export interface GuardedStoreOptions {

@@ -1,7 +1,7 @@
-/** The credentials for S3: keys in the environment, or AWS's own providers, which are loaded only when a flag asks for them. */
+/** The credentials for S3: keys in the environment, or AWS's own providers, which are loaded only when an option asks for them. */
 import { createRequire } from 'node:module';
-import { BackupError } from '../../backup/index.ts';
-import { CliError, EXIT } from '../exit-code.ts';
+import { StoreError } from '../../ports/index.ts';
+import type { Environment, OptionName } from '../../store-settings/index.ts';
 
 export interface S3Credentials {
   readonly accessKeyId: string;
@@ -20,25 +20,27 @@ const PROVIDERS = '@aws-sdk/credential-provider-node';
 
 export function environmentCredentials(
   location: string,
-  variable: (name: string) => string | undefined,
+  environment: Environment,
+  named: OptionName,
 ): CredentialSource {
   const [accessKeyId, secretAccessKey, sessionToken] = [
     'AWS_ACCESS_KEY_ID',
     'AWS_SECRET_ACCESS_KEY',
     'AWS_SESSION_TOKEN',
-  ].map((name) => variable(name)?.trim());
+  ].map((name) => environment[name]?.trim());
   if (!accessKeyId || !secretAccessKey)
-    throw new CliError(
-      EXIT.config,
+    throw new StoreError(
+      'misconfigured',
       `${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
-      'for a role or a profile, pass --s3-credentials aws',
+      `for a role or a profile, use ${named('credentials', 'aws')}`,
     );
-  return () => Promise.resolve({ accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) });
+  return () => Promise.resolve({ accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) });
 }
 
 /** The provider caches and renews the credentials. */
 export function awsCredentials(
   region: string,
+  named: OptionName,
   load: (name: string) => unknown = createRequire(import.meta.url),
 ): CredentialSource {
   let providers: Providers;
@@ -46,20 +48,17 @@ export function awsCredentials(
     providers = load(PROVIDERS) as Providers;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error;
-    throw new CliError(
-      EXIT.config,
-      `--s3-credentials aws needs the package ${PROVIDERS}`,
+    throw new StoreError(
+      'misconfigured',
+      `${named('credentials', 'aws')} needs the package ${PROVIDERS}`,
       `install it beside flotilla: npm install [--global] ${PROVIDERS}`,
     );
   }
   const provider = providers.defaultProvider({ clientConfig: { region } });
   return (options) =>
     provider(options).catch((error: Error) => {
-      throw new BackupError(
-        'denied',
-        `cannot get AWS credentials: ${error.message}`,
-        'check the role, or AWS_PROFILE',
-        { cause: error },
-      );
+      throw new StoreError('denied', `cannot get AWS credentials: ${error.message}`, 'check the role, or AWS_PROFILE', {
+        cause: error,
+      });
     });
 }

@@ -9,6 +9,8 @@ import type { Duplex } from 'node:stream';
 import { connect } from 'node:tls';
 
 type Options = Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders };
+/** For every connection. */
+type Dial = Pick<RequestOptions, 'lookup'> & { readonly timeout: number };
 export type Send = (options: Options) => ClientRequest;
 
 /** The code of an error that a retry does not cure. */
@@ -27,10 +29,10 @@ function toProxy(proxy: URL, options: Options): ClientRequest {
   return direct(proxy, { ...options, headers, servername: isIP(bareHost(proxy)) === 0 ? proxy.hostname : '' });
 }
 
-export function senderTo(endpoint: URL, proxy: URL | undefined, timeout: number): Send {
-  if (proxy === undefined) return (options) => direct(endpoint, { ...options, timeout });
+export function senderTo(endpoint: URL, proxy: URL | undefined, dial: Dial): Send {
+  if (proxy === undefined) return (options) => direct(endpoint, { ...options, ...dial });
   if (endpoint.protocol === 'http:')
-    return (options) => toProxy(proxy, { ...options, timeout, path: `${endpoint.origin}${options.path}` });
+    return (options) => toProxy(proxy, { ...options, ...dial, path: `${endpoint.origin}${options.path}` });
   const authority = `${endpoint.hostname}:${endpoint.port || 443}`;
   const host = bareHost(endpoint);
   const createConnection = (_options: unknown, done: (error: Error | null, socket?: Duplex) => void): void => {
@@ -38,10 +40,10 @@ export function senderTo(endpoint: URL, proxy: URL | undefined, timeout: number)
       method: 'CONNECT',
       path: authority,
       headers: { Host: authority },
-      timeout,
+      ...dial,
       agent: false,
     });
-    tunnel.on('timeout', () => tunnel.destroy(new Error(`no response from the proxy in ${timeout} ms`)));
+    tunnel.on('timeout', () => tunnel.destroy(new Error(`no response from the proxy in ${dial.timeout} ms`)));
     tunnel.on('error', done);
     tunnel.on('connect', ({ statusCode = 0 }, socket) => {
       if (statusCode === 200)
@@ -57,5 +59,5 @@ export function senderTo(endpoint: URL, proxy: URL | undefined, timeout: number)
     tunnel.end();
   };
   const agent = Object.assign(new Agent({ keepAlive: true }), { createConnection });
-  return (options) => direct(endpoint, { ...options, timeout, agent });
+  return (options) => direct(endpoint, { ...options, ...dial, agent });
 }
