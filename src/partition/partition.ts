@@ -13,6 +13,7 @@
 import { endOfTerm, offset as toOffset, present, termBefore } from '../../raft/index.ts';
 import type { ByteCount, NodeId, Offset, Term } from '../../raft/index.ts';
 import type { BatchRun, CompactionLimits, CompactionNeed } from '../../storage/index.ts';
+import type { PartitionTier } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
 import { OPENING } from './hosting/replica-stage.ts';
@@ -44,7 +45,7 @@ import { readPastEmpty } from './read-past-empty.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 import type { MarkerOutcome, TransactionMarker } from './transactions/transaction-marker.ts';
 import { firstOffsetOf } from './tier-hooks.ts';
-import type { TieredLog, TierHooks } from './tier-hooks.ts';
+import type { TierHooks } from './tier-hooks.ts';
 import { TopicTraffic } from './traffic.ts';
 
 export interface PartitionId {
@@ -130,7 +131,7 @@ export class Partition {
   /** Where this leader is to move the log start once no pin holds it back. */
   #wantedLogStart = 0;
   #toldVotersEnd = 0;
-  #tier: TieredLog | null = null;
+  #tier: PartitionTier | null = null;
 
   constructor(
     id: PartitionId,
@@ -210,7 +211,7 @@ export class Partition {
     return this.replica.log.logStart;
   }
   /** As of the metadata that this node has applied. Null unless the topic is tiered. */
-  get tier(): TieredLog | null {
+  get tier(): PartitionTier | null {
     return this.#tier;
   }
   get logEnd(): Offset {
@@ -291,7 +292,7 @@ export class Partition {
     if (wasImporting && settings.importing === undefined) this.#onImportFinished();
   }
 
-  setTier(tier: TieredLog | null): void {
+  setTier(tier: PartitionTier | null): void {
     if (tier === this.#tier) return;
     this.#tier = tier;
     this.#wake();

@@ -6,12 +6,7 @@
  * engine, so a tiered partition refuses with `tier-unavailable` whatever needs an empty slot.
  */
 import type { Offset } from '../../raft/index.ts';
-
-/** What a partition needs of the metadata's `PartitionTier`. */
-export interface TieredLog {
-  readonly logStart: number;
-  readonly tieredEnd: number;
-}
+import type { PartitionTier } from '../cluster/metadata/index.ts';
 
 export interface TierHooks {
   reader: TierReader | null;
@@ -20,6 +15,6 @@ export interface TierHooks {
 export type TierReader = object;
 
 /** A topic may have lost records to retention before it was tiered, so an empty tier says nothing about the disk. */
-export function firstOffsetOf({ logStart, tieredEnd }: TieredLog, localStart: Offset): Offset {
+export function firstOffsetOf({ logStart, tieredEnd }: PartitionTier, localStart: Offset): Offset {
   return (logStart < tieredEnd ? logStart : Math.max(logStart, localStart)) as Offset;
 }

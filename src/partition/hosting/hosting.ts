@@ -36,6 +36,8 @@ import {
   commitIsrSize,
   isOfflineReplica,
   replicationFactorOf,
+  partitionTier,
+  tierChanges,
   topicChanges,
   mayHoldRescueLoss,
 } from '../../cluster/metadata/index.ts';
@@ -313,6 +315,12 @@ export class Hosting {
     if (!isRegistered(image, this.#options.self, this.#options.incarnation)) return;
     const previous = this.#image;
     this.#image = image;
+    // Before the assignments, so that a new leader knows every upload.
+    if (previous?.tiers !== image.tiers)
+      for (const { after, before } of tierChanges(previous, image)) {
+        const tier = after ?? before;
+        if (tier !== undefined) this.partition(tier.topicId, tier.partition)?.setTier(after ?? null);
+      }
     const changes = topicChanges(previous, image);
     for (const { before } of changes)
       if (before !== undefined && !image.topicsByName.has(before.name)) this.traffic.drop(before.name);
@@ -577,6 +585,7 @@ export class Hosting {
     assert(image !== null, 'a log was opened without an image');
     const id = { topicId: topic.id, topic: topic.name, index: record.index };
     const partition = new Partition(id, settings, this.#hooks, this.traffic.of(id.topic));
+    partition.setTier(partitionTier(image, topic.id, record.index));
     if (failure !== null) this.#fault(entry, partition, causeOf(failure), describeFailure(failure));
     const restarted = !created && (record.leaderTerm > 0 || log.recovered.hardState.term > 0);
     const replica = this.#options.startReplica({
