@@ -45,4 +45,10 @@ export interface Thresholds {
   readonly tierUploadMs: number;
   /** Milliseconds between an upload and its check. */
   readonly tierCheckMs: number;
+  /** Milliseconds that a notice stands before its objects are deleted. */
+  readonly tierNoticeMs: number;
+  /** Milliseconds between two readings of the notices, and between two looks at damaged objects. */
+  readonly tierPollMs: number;
+  /** Milliseconds between two scrubs of a partition's objects. */
+  readonly tierScrubMs: number;
 }

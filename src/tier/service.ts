@@ -1,7 +1,8 @@
 /** The contract between a node and its tier engine. */
 import type { NodeId } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
-import type { CommandPort, ControllerClient } from '../cluster/controller/index.ts';
+import type { CommandPort, Controller, ControllerClient } from '../cluster/controller/index.ts';
+import type { MetadataGroup } from '../cluster/metadata-log/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Hosting } from '../partition/index.ts';
@@ -18,6 +19,8 @@ export interface TierHost {
   readonly hosting: Hosting;
   /** Sends the commands of a partition's leader. */
   readonly client: Pick<ControllerClient, 'ask'>;
+  readonly controller: Pick<Controller, 'status'>;
+  readonly metadata: Pick<MetadataGroup, 'confirm'> | null;
   readonly metadataLeader: NodeId | null;
   image(): MetadataImage;
   commands(): CommandPort;

@@ -51,7 +51,19 @@ export interface TierPartitionStatus {
   readonly lagMs: number;
 }
 
+/** A topic with objects in the store that await deletion. */
+export interface PendingDeletion {
+  readonly tierId: string;
+  readonly topic: string;
+  /** The topic was deleted, or its tiering turned off. Otherwise the objects are below its log starts. */
+  readonly retired: boolean;
+  /** When the last of them may go, by the store's clock. Null until a notice covers them all. */
+  readonly dueMs: number | null;
+}
+
 export interface TierStatus {
+  /** Only on the controller, once it has read the notices. At most 100, retired tiers first. */
+  readonly deletions?: readonly PendingDeletion[];
   readonly partitions: readonly TierPartitionStatus[];
   readonly problems: readonly TierProblem[];
 }

@@ -4,12 +4,13 @@ import type { OpenStore } from '../../platform/ports/index.ts';
 import type { TierEngine, TierHost } from '../service.ts';
 import type { TierStatus } from '../status.ts';
 import type { TierContext, TierPart } from './context.ts';
+import { Deletion } from './delete/index.ts';
 import { TierProblems } from './problems.ts';
 import { GuardedStore } from './store/index.ts';
 
 /** In the order in which they see an image. */
-function createParts(_context: TierContext): readonly TierPart[] {
-  return [];
+function createParts(context: TierContext): readonly TierPart[] {
+  return [new Deletion(context)];
 }
 
 export function createTierEngine(host: TierHost): TierEngine {

@@ -78,7 +78,9 @@ export async function readNotices(
     listed.push(...objects.filter(({ key }) => NOTICE_KEY.test(key)));
   const found = { notices: [] as StoredNotice[], damaged: [] as string[], unsupported: [] as string[] };
   for (const object of listed.sort((a, b) => a.modifiedMs - b.modifiedMs)) {
-    const notice = await readNotice(store, crypto, object);
+    const first = await readNotice(store, crypto, object);
+    // The damage may have happened in transit.
+    const notice = first === 'damaged' ? await readNotice(store, crypto, object) : first;
     if (typeof notice === 'object') found.notices.push({ ...notice, key: object.key, writtenMs: object.modifiedMs });
     else if (notice !== 'missing') found[notice].push(object.key);
   }

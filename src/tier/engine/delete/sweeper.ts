@@ -1,0 +1,61 @@
+/** Deletes the objects that due notices cover. It remembers its progress only to save requests. */
+import { listPages } from '../../../platform/ports/index.ts';
+import type { ObjectStore, StoredObject } from '../../../platform/ports/index.ts';
+import { parseKey, partitionPrefix, tierPrefix } from '../../format/index.ts';
+import type { NoticedTier } from '../../format/index.ts';
+
+const PARALLEL_DELETES = 4;
+
+/** `paused`: objects may be left. */
+type Outcome = 'none-found' | 'deleted' | 'paused';
+
+export class Sweeper {
+  /** Since the node started. */
+  readonly deleted = { objects: 0, bytes: 0 };
+  readonly #store: ObjectStore;
+  /** By a partition's folder: the log start up to which it was swept. */
+  readonly #swept = new Map<string, number>();
+
+  constructor(store: ObjectStore) {
+    this.#store = store;
+  }
+
+  /** The next sweeps list every partition again, and find what a listing omitted or a late upload added. */
+  reset(): void {
+    this.#swept.clear();
+  }
+
+  /** `mayContinue` is asked after each page of a listing, so every call makes progress. */
+  async sweep({ id, retired, logStarts }: NoticedTier, mayContinue: () => boolean): Promise<Outcome> {
+    if (retired) return this.#deleteUpTo(tierPrefix(id), Infinity, mayContinue);
+    for (const [partition, logStart] of logStarts.entries()) {
+      const folder = partitionPrefix({ tierId: id, partition });
+      if (logStart <= (this.#swept.get(folder) ?? 0)) continue;
+      if ((await this.#deleteUpTo(folder, logStart, mayContinue)) === 'paused') return 'paused';
+      this.#swept.set(folder, logStart);
+      if (!mayContinue()) return 'paused';
+    }
+    return 'deleted';
+  }
+
+  /** Files that are no chunks or indexes stay. */
+  async #deleteUpTo(folder: string, logStart: number, mayContinue: () => boolean): Promise<Outcome> {
+    let outcome: Outcome = 'none-found';
+    for await (const { objects, next } of listPages(this.#store, folder)) {
+      const ours = objects.flatMap((object) => ({ object, end: parseKey(object.key)?.end ?? NaN }));
+      const expired = ours.filter(({ end }) => end <= logStart).map(({ object }) => object);
+      for (let at = 0; at < expired.length; at += PARALLEL_DELETES)
+        await Promise.all(expired.slice(at, at + PARALLEL_DELETES).map((object) => this.#delete(object)));
+      if (expired.length > 0) outcome = 'deleted';
+      if (next === null || ours.some(({ end }) => end > logStart)) break;
+      if (expired.length > 0 && !mayContinue()) return 'paused';
+    }
+    return outcome;
+  }
+
+  async #delete({ key, bytes }: StoredObject): Promise<void> {
+    await this.#store.delete(key);
+    this.deleted.objects += 1;
+    this.deleted.bytes += bytes;
+  }
+}
