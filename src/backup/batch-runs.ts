@@ -2,8 +2,7 @@
 import { BATCH_HEADER_SIZE, nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import { BackupError } from './backup-error.ts';
-import type { PartitionBackup } from './manifest.ts';
-import type { Repository } from './repository.ts';
+import type { ChunkedLog, ChunkOf } from './manifest.ts';
 import { inBackground } from './workers.ts';
 
 export interface PlacedBatch {
@@ -33,9 +32,9 @@ export interface BatchRun {
 }
 
 /** Yields the batches that end after `from`, one chunk at a time, while it reads the next chunk. */
-export async function* readPartition(
-  repository: Repository,
-  partition: PartitionBackup,
+export async function* readPartition<Log extends ChunkedLog>(
+  repository: { read(chunk: ChunkOf<Log>): Promise<Buffer> },
+  partition: Log,
   from = partition.start,
 ): AsyncGenerator<BatchRun> {
   const chunks = partition.chunks.filter(({ end }) => end > from);

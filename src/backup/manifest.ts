@@ -16,16 +16,28 @@ export interface BatchMark {
 }
 
 /** Whole batches of one partition, as the broker stores them. Offsets in `[start, end)` may have gaps. */
-export interface Chunk extends Blob {
+export interface LogChunk extends Blob {
   readonly start: number;
   readonly end: number;
+}
+
+export interface Chunk extends LogChunk {
   readonly last: BatchMark;
 }
 
-export interface PartitionBackup {
+/** What a restore copies, from a backup or from tiered storage. */
+export interface ChunkedLog {
+  readonly index: number;
+  readonly start: number;
+  readonly end: number;
+  readonly chunks: readonly LogChunk[];
+}
+
+export type ChunkOf<Log extends ChunkedLog> = Log['chunks'][number];
+
+export interface PartitionBackup extends ChunkedLog {
   readonly topicId: string;
   readonly topic: string;
-  readonly index: number;
   /** The leader's term at the cut. No batch has a higher one. */
   readonly term: number;
   /** Log start offset at the cut. The first chunk may begin before it. */

@@ -6,7 +6,7 @@ import { BackupError, batchesIn, Repository, verifyBackups } from '../../src/bac
 import type { Manifest } from '../../src/backup/index.ts';
 import { blobKey } from '../../src/backup/repository.ts';
 import { readCoordinators } from '../../src/backup/restore/coordinator-logs.ts';
-import { LogSource } from '../../src/backup/restore/log-source.ts';
+import { backupSource } from '../../src/backup/restore/log-source.ts';
 import { readImage, readManifest } from '../../src/backup/restore/open-backup.ts';
 import { emptyImage, encodeImage } from '../../src/cluster/metadata/index.ts';
 import { NodeCrypto } from '../../src/platform/runtime/index.ts';
@@ -97,7 +97,7 @@ async function read(parts: Parts): Promise<string> {
   await verifyBackups(repository);
   const manifest = await readManifest({ repository, salvage: true }, ID);
   await readImage({ repository, salvage: true }, manifest);
-  const source = new LogSource(repository);
+  const source = backupSource(repository);
   for (const log of manifest.partitions) {
     await source.scan(log, () => undefined);
     let position = 0;

@@ -11,7 +11,7 @@ import { endsSpan, extendSpan } from '../../partition/index.ts';
 import type { TransactionSpan } from '../../partition/index.ts';
 import { batchesIn } from '../batch-runs.ts';
 import type { PlacedBatch } from '../batch-runs.ts';
-import type { Chunk, PartitionBackup } from '../manifest.ts';
+import type { ChunkedLog, LogChunk } from '../manifest.ts';
 
 /** Both ends are included. */
 export interface OffsetRange {
@@ -40,9 +40,9 @@ export class Bridge {
   /** Producers for whose markers a gap had too few offsets. Their next marker becomes an abort. */
   readonly doomed = new Set<number>();
   readonly #open = new Map<number, { readonly span: TransactionSpan; readonly header: BatchHeader }>();
-  readonly #log: PartitionBackup;
+  readonly #log: ChunkedLog;
 
-  constructor(log: PartitionBackup) {
+  constructor(log: ChunkedLog) {
     this.#log = log;
   }
 
@@ -51,7 +51,7 @@ export class Bridge {
   }
 
   /** The batches to restore in the chunk's place. `contents` is null if it is damaged. */
-  next(chunk: Chunk, contents: Buffer | null): readonly Buffer[] {
+  next(chunk: LogChunk, contents: Buffer | null): readonly Buffer[] {
     const { start } = this.#log;
     if (contents === null) return this.#gap(Math.max(chunk.start, start), chunk.end);
     return [...batchesIn(contents, `chunk ${chunk.digest}`)]

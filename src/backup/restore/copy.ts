@@ -1,18 +1,26 @@
-/** Copies the logs of a backup into the importing topics. It continues at each partition's log end, so it can be repeated. */
+/** Copies the logs of a backup or a tier into the importing topics. It continues at each partition's log end, so it can be repeated. */
 import type { ImportAdmin } from '../../client/index.ts';
 import { isForwardedBatch, removeMark } from '../../message/index.ts';
 import { batchesIn } from '../batch-runs.ts';
 import { totalBytes } from '../manifest.ts';
-import type { PartitionBackup } from '../manifest.ts';
+import type { ChunkedLog } from '../manifest.ts';
 import { forEachLimited } from '../workers.ts';
-import type { CoordinatorState } from './coordinator-logs.ts';
 import type { LogSource } from './log-source.ts';
-import type { PlannedTopic } from './plan.ts';
 
-export interface CopyContext {
-  readonly source: LogSource;
+export interface CopiedTopic<Log extends ChunkedLog> {
+  readonly source: { readonly id: string };
+  readonly name: string;
+  readonly id: string;
+  readonly partitions: readonly Log[];
+  /** An interrupted run of the same restore has created it. */
+  readonly exists: boolean;
+}
+
+export interface CopyContext<Log extends ChunkedLog> {
+  readonly source: LogSource<Log>;
   readonly admin: ImportAdmin;
-  readonly committing: CoordinatorState['committing'];
+  /** The producers whose open transactions commit at the end of a log. */
+  readonly committing: (log: Log) => readonly number[];
   /** Throws if the restore is to stop. */
   readonly checkpoint: () => void;
   /** `written` is false for what an earlier run has copied. */
@@ -25,7 +33,7 @@ const LARGE_AT_ONCE = 3;
 const SMALL_AT_ONCE = 32;
 const APPENDS_IN_FLIGHT = 2;
 
-export async function copyLogs(context: CopyContext, topics: readonly PlannedTopic[]): Promise<void> {
+export async function copyLogs<Log extends ChunkedLog>(context: CopyContext<Log>, topics: readonly CopiedTopic<Log>[]): Promise<void> {
   const logs = topics.flatMap((topic) => topic.partitions.map((log) => ({ topic, log })));
   const isLarge = ({ log }: (typeof logs)[number]): boolean => totalBytes(log.chunks) > LARGE_BYTES;
   const copy = ({ topic, log }: (typeof logs)[number], hasFailed: () => boolean): Promise<void> =>
@@ -38,10 +46,10 @@ export async function copyLogs(context: CopyContext, topics: readonly PlannedTop
   );
 }
 
-async function copyLog(
-  context: CopyContext,
-  topic: PlannedTopic,
-  log: PartitionBackup,
+async function copyLog<Log extends ChunkedLog>(
+  context: CopyContext<Log>,
+  topic: CopiedTopic<Log>,
+  log: Log,
   hasFailed: () => boolean,
 ): Promise<void> {
   const { admin, source, onBytes } = context;

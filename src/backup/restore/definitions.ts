@@ -64,7 +64,9 @@ export function overrideEntries({ image, topics }: RestorePlan): readonly Entry[
 }
 
 /** The wanted replicas. Pins come with the creation of their topic. */
-export function placementEntries({ topics }: RestorePlan): readonly Entry[] {
+export function placementEntries(
+  topics: readonly Pick<PlannedTopic, 'id' | 'wantedReplicas' | 'replicationFactor' | 'isDefault'>[],
+): readonly Entry[] {
   return topics
     .filter(({ wantedReplicas, replicationFactor }) => wantedReplicas > replicationFactor)
     .map(({ id, wantedReplicas, isDefault }) =>

@@ -72,14 +72,18 @@ export function lossWarnings(plan: RestorePlan, losses: readonly Loss[]): readon
   return losses.flatMap((loss) => [...describe(plan, loss)].map((text) => `${loss.topic}-${loss.partition}: ${text}`));
 }
 
+export function* describeGaps({ missing, withheld }: Pick<Loss, 'missing' | 'withheld'>): Generator<string> {
+  for (const gap of missing) yield `missing offsets ${rangesText([gap])}: ${gap.cause}`;
+  if (withheld.length > 0) yield `transactions with an unknown outcome are aborted, at offsets ${rangesText(withheld)}`;
+}
+
 function* describe(
   { image }: RestorePlan,
   { topic: name, omitted, missing, withheld, redeliveries, groups }: Loss,
 ): Generator<string> {
   if (omitted)
     yield `this partial backup lacks it${isCoordinatorTopic(name) ? '' : ', so it starts empty at offset 0'}`;
-  for (const gap of missing) yield `missing offsets ${rangesText([gap])}: ${gap.cause}`;
-  if (withheld.length > 0) yield `transactions with an unknown outcome are aborted, at offsets ${rangesText(withheld)}`;
+  yield* describeGaps({ missing, withheld });
   for (const group of new Set(redeliveries.map((each) => each.group))) {
     const ranges = rangesText(redeliveries.filter((each) => each.group === group));
     yield `messages may be delivered again${group === '' ? '' : ` to ${group}`}, at offsets ${ranges}`;

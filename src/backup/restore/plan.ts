@@ -23,6 +23,7 @@ import type { Manifest, PartitionBackup } from '../manifest.ts';
 import { matchesTopic } from '../topic-patterns.ts';
 import { SettingsComparison } from './settings.ts';
 import type { TargetSetting } from './settings.ts';
+import { fitTiering } from './tiering.ts';
 
 export type RestorePart = 'definitions' | 'users';
 
@@ -104,6 +105,11 @@ export interface PlanInput {
   readonly digest: (text: string) => string;
 }
 
+/** Begins the name of every restore from tiered storage. */
+export const TIER_RESTORE_PREFIX = 'tier.';
+
+type SourceTopic = Pick<Topic, 'name' | 'internal' | 'configs'>;
+
 const ID_DRAWS_MAX = 64;
 
 /** Their contents are restored through the coordinators. */
@@ -117,12 +123,8 @@ export function someOf(names: readonly string[]): string {
 
 export function planRestore(input: PlanInput): RestorePlan {
   const { manifest, image, selection, target } = input;
-  const { replicationFactor = 1, renameTo, only } = selection;
-  if (replicationFactor > target.nodes)
-    throw new BackupError(
-      'refused',
-      `replication factor ${replicationFactor} exceeds the ${target.nodes} available nodes`,
-    );
+  const { renameTo, only } = selection;
+  refuseExcessReplicas(selection, target.nodes);
   const has = (part: RestorePart): boolean => only?.includes(part) ?? true;
   const full = selection.topics === undefined && has('definitions');
   const [users, records] = [selection.topics === undefined && has('users'), only === undefined];
@@ -160,6 +162,11 @@ export function planRestore(input: PlanInput): RestorePlan {
   return { name, image, full, users, records, existing, settings, nodes: target.nodes, topics };
 }
 
+export function refuseExcessReplicas({ replicationFactor = 1 }: RestoreSelection, nodes: number): void {
+  if (replicationFactor > nodes)
+    throw new BackupError('refused', `replication factor ${replicationFactor} exceeds the ${nodes} available nodes`);
+}
+
 /** Takes an unused queue number, unless nearly all are taken. A renamed topic is no successor: its original may still exist. */
 function newId({ newTopicId, image }: PlanInput, numbers: Set<number>, source: Topic, name: string): string {
   let id = newTopicId();
@@ -195,7 +202,7 @@ function matching(topics: readonly Topic[], pattern: string): readonly Topic[] {
   throw new BackupError('missing', `the backup has no topic that matches ${pattern}`, `its topics: ${known || 'none'}`);
 }
 
-function newName([topic, ...others]: readonly Topic[], wanted: string): string {
+export function newName([topic, ...others]: readonly SourceTopic[], wanted: string): string {
   if (topic === undefined || others.length > 0)
     throw new BackupError('refused', 'a new name needs exactly one topic', 'name it with --topics');
   if (topic.internal) throw new BackupError('refused', `the internal topic ${topic.name} cannot be renamed`);
@@ -210,7 +217,7 @@ function newName([topic, ...others]: readonly Topic[], wanted: string): string {
   return name;
 }
 
-function refuseExisting(target: Target, restore: string, names: readonly string[], full: boolean): void {
+export function refuseExisting(target: Pick<Target, 'topics'>, restore: string, names: readonly string[], full: boolean): void {
   const taken = names.filter((name) => {
     const existing = target.topics.get(name);
     return existing !== undefined && existing.restoredBy !== restore && !isCoordinatorTopic(name);
@@ -222,7 +229,7 @@ function refuseExisting(target: Target, restore: string, names: readonly string[
     throw new BackupError(
       'refused',
       `topic ${first} belongs to the unfinished restore ${other}`,
-      `repeat that restore with its options and --at ${other.replace(/\..*/, '')}, or run \`flotilla backup abort-restore ${other}\``,
+      `repeat ${other.startsWith(TIER_RESTORE_PREFIX) ? 'that `tier restore` with its options' : `that restore with its options and --at ${other.replace(/\..*/, '')}`}, or run \`flotilla backup abort-restore ${other}\``,
     );
   throw full
     ? new BackupError(
@@ -263,7 +270,7 @@ function planTopic(
   const wanted = placementOf(source).wantedReplicas || (source.internal ? DEFAULT_REDUNDANCY : 0);
   const wantedReplicas = selection.replicationFactor ?? Math.max(wanted, topicReplicationFactor(source));
   // `min.insync.replicas` never counts for more than a partition's replicas, so it need not be lowered until they are back.
-  const configs = fitConfigs(configured, name, wantedReplicas, selection);
+  const configs = fitTiering(name, fitConfigs(configured, name, wantedReplicas, selection), selection.configs, target.settings);
   const { isDefault: wasDefault = source.internal && placementOf(source).wantedReplicas === 0 } = placementOf(source);
   const isDefault = wasDefault && wantedReplicas !== selection.replicationFactor;
   const exists = target.topics.has(name);
@@ -292,8 +299,8 @@ function keptPins(source: Topic, replicationFactor: number, { machines }: Target
   });
 }
 
-function fitConfigs(
-  source: Topic,
+export function fitConfigs(
+  source: SourceTopic,
   name: string,
   replicas: number,
   selection: RestoreSelection,

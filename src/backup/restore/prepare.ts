@@ -1,13 +1,10 @@
 /** Everything that a restore can check and report without writing. */
 import { Buffer } from 'node:buffer';
-import { AdminClient, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { enabledProtocols } from '../../config/index.ts';
 import { predatesMark } from '../../coordinators/groups/index.ts';
-import { API_TABLE } from '../../kafka-wire/index.ts';
-import { FEATURE_NAME, FLOOR_LEVEL, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupCrypto } from '../envelope.ts';
 import { sharesDirectory } from '../lineage.ts';
@@ -20,7 +17,8 @@ import * as definitions from './definitions.ts';
 import { extraAccessWarnings } from './extra-access.ts';
 import { findStranded } from './held-messages.ts';
 import type { StrandedMessages } from './held-messages.ts';
-import { LogSource } from './log-source.ts';
+import { backupSource } from './log-source.ts';
+import type { LogSource } from './log-source.ts';
 import { findLosses, lossWarnings } from './losses.ts';
 import type { Loss } from './losses.ts';
 import { readImage, withoutTopics } from './open-backup.ts';
@@ -29,6 +27,7 @@ import { isCoordinatorTopic, planRestore, someOf } from './plan.ts';
 import type { RestorePlan, RestoreSelection, Target } from './plan.ts';
 import { sendMetadata } from './requests.ts';
 import { splitTreeWarnings } from './split-trees.ts';
+import { readTargetCluster } from './target-cluster.ts';
 import { warningsOf } from './warnings.ts';
 
 export interface RestoreOptions extends RestoreSelection, Opening {
@@ -55,7 +54,7 @@ export interface Prepared {
 export const PRODUCER_ID_MARGIN = 2 ** 30;
 const SCANS_AT_ONCE = 4;
 
-export function checkInterrupt({ isInterrupted }: RestoreOptions): void {
+export function checkInterrupt({ isInterrupted }: Pick<RestoreOptions, 'isInterrupted'>): void {
   if (isInterrupted?.())
     throw new BackupError('interrupted', 'the restore was interrupted', 'run the same command to continue');
 }
@@ -69,7 +68,6 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
       : { ...options.manifest, partitions: [], omitted: [], excludedTopics: [] };
   const whole = await readImage(options, manifest);
   const image = withoutTopics(whole, manifest.excludedTopics ?? []);
-  await requireFloor(client);
   const target = await describeTarget(client, image);
   const plan = planRestore({
     manifest,
@@ -83,7 +81,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
   const { skipped } = await sendMetadata(client, checked, { validateOnly: true });
   // Finding their leaders needs the permission to describe them.
   await client.retry(() => client.refresh(plan.topics.map(({ name }) => name)));
-  const source = new LogSource(repository);
+  const source = backupSource(repository);
   await (options.salvage === true ? scan(options, manifest, plan, source) : requireWhole(options, manifest, plan));
   // A restored offset loses its commit time, which is all that keeps an unmarked one of a RocketMQ group from expiring.
   const protocols = manifest.settings?.['protocols'] ?? plan.settings.setting('protocols') ?? '';
@@ -99,7 +97,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
     ...(plan.users ? await extraAccessWarnings(client, image) : []),
   ];
   const checkpoint = (): void => checkInterrupt(options);
-  const held = { image: whole, manifest, plan, target, source: new LogSource(repository), crypto, checkpoint };
+  const held = { image: whole, manifest, plan, target, source: backupSource(repository), crypto, checkpoint };
   const stranded = await findStranded(held, (text) => warnings.push(text));
   warnings.push(...(await splitTreeWarnings(held)));
   for (const text of warnings) onWarning?.(text);
@@ -160,27 +158,9 @@ async function scan(
     );
 }
 
-/** A cluster below the floor may drop the fields that it does not know, instead of refusing them. */
-async function requireFloor(client: KafkaClient): Promise<void> {
-  const request = { clientSoftwareName: 'flotilla', clientSoftwareVersion: THIS_SOFTWARE.version };
-  const { finalizedFeatures } = await client.retry(() => client.any(API_TABLE.apiVersions.schema, request));
-  if (finalizedFeatures.some(({ name, maxVersionLevel }) => name === FEATURE_NAME && maxVersionLevel >= FLOOR_LEVEL))
-    return;
-  throw new BackupError('refused', `the target cluster is below feature level ${FLOOR_LEVEL}`, 'upgrade it first');
-}
-
 async function describeTarget(client: KafkaClient, image: MetadataImage): Promise<Target> {
-  const { metadataEnd, nextProducerId, settings, directories } = await sendMetadata(client, [], { validateOnly: true });
-  await client.refresh([]);
-  const importing = await importingTopics(client);
-  const { clusterId, topics: known } = await client.retry(() => client.refresh(null));
-  const topics = new Map([...known].map(([name, { id }]) => [name, { id, restoredBy: null as string | null }]));
-  for (const { topic, topicId, owner } of importing)
-    topics.set(topic, { id: topicId, restoredBy: owner.kind === 'restore' ? owner.name : null });
-  const { brokers } = await new AdminClient(client).describeCluster();
-  // Only one worker of a machine can hold a replica.
-  const nodes = new Set(brokers.map(({ node, machine = node }) => machine)).size;
-  const machines = new Map(brokers.map(({ node, machine = node }) => [node, machine]));
+  const { clusterId, nextProducerId, directories, ...cluster } = await readTargetCluster(client);
+  const { metadataEnd } = cluster;
   // A new cluster may have been given the old one's id.
   const hasSameId = clusterId === image.clusterId;
   const sameCluster =
@@ -193,5 +173,5 @@ async function describeTarget(client: KafkaClient, image: MetadataImage): Promis
   // The backup of a restored cluster has the ids of an earlier one, which may be any target that is not new.
   const mayBeOrigin = image.nextProducerId >= PRODUCER_ID_MARGIN && nextProducerId > 0;
   const mayHaveUsedIds = sameCluster || mayContinue || mayBeOrigin || nextProducerId >= PRODUCER_ID_MARGIN;
-  return { sameCluster, nodes, machines, topics, mayHaveUsedIds, metadataEnd, settings };
+  return { ...cluster, sameCluster, mayHaveUsedIds };
 }

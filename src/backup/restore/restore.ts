@@ -104,7 +104,7 @@ async function write(options: RestoreOptions, prepared: Prepared, onSkipped: (te
     await findCoordinator(client, 'group', groupId);
   });
   await createTopics(admin, options.manifest, prepared);
-  const placements = definitions.placementEntries(plan);
+  const placements = definitions.placementEntries(topics);
   if (placements.length > 0) await send(placements);
   const readers = coordinators.groups.map(({ groupId }) => groupId);
   // The counter also moves the metadata clock past that of every forwarded batch in the backup, so all topics must exist by now.
@@ -145,7 +145,7 @@ async function admitClients({ client, onWarning }: RestoreOptions, image: Metada
   onWarning?.(`running clients will not move to this cluster, so restart them: ${reason.split(';')[0]}`);
 }
 
-async function finish(admin: ImportAdmin, topics: readonly PlannedTopic[]): Promise<void> {
+export async function finish(admin: ImportAdmin, topics: readonly Pick<PlannedTopic, 'id'>[]): Promise<void> {
   const [result] = await Promise.allSettled([admin.finish(topics.map(({ id }) => id))]);
   if (result.status === 'fulfilled') return;
   const error: unknown = result.reason;

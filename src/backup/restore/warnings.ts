@@ -13,6 +13,7 @@ import { exchangeKey, queueSettings } from '../../cluster/metadata/routing/index
 import { DELAYED_TOPIC } from '../../queue/routing/index.ts';
 import { someOf } from './plan.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
+import { tieringWarnings } from './tiering.ts';
 
 export interface Circumstances {
   readonly backupAgeMs: number;
@@ -60,6 +61,7 @@ function* topicWarnings(
     yield 'it has a new id, so earlier deduplication ids, receipts and beanstalkd job ids are not recognized';
   if (topic.name !== source.name && image.routing.queues.has(source.name))
     yield 'under its new name it has neither the bindings nor the arguments of its AMQP declaration';
+  yield* tieringWarnings(source.configs, configs);
   yield* settings.topicWarnings(source, configs);
   const retentionMs = Number(settings.after(configs, 'retention.ms'));
   const expires =

@@ -8,6 +8,7 @@ const KEYS = [
   'num.partitions',
   'offsets.retention.minutes',
   'transaction.max.timeout.ms',
+  'remote.storage.location',
   'protocols',
   'security.protocol',
   'listener.security.protocol.map',

@@ -1,0 +1,181 @@
+/**
+ * Rebuilds a partition's list of chunks from the store alone (docs/internals/tiered-storage.md#verify-and-restore).
+ *
+ * The store also has indexes that the controller never recorded, and an unclean election may have contradicted them. The newest
+ * index is therefore the one with the highest uploader's term, and then the highest offset at which its upload continued.
+ */
+import type { ObjectName, RangeIndex } from '../../tier/format/index.ts';
+import { BackupError } from '../backup-error.ts';
+import { batchesIn } from '../batch-runs.ts';
+import type { ChunkedLog } from '../manifest.ts';
+import { orDamage, readChunk, readIndex, storedChunks } from './objects.ts';
+import type { StoredChunk } from './objects.ts';
+import type { IndexSummary, PartitionSurvey, TierSurvey } from './survey.ts';
+
+export type NewestIndex = ObjectName &
+  Pick<RangeIndex, 'topic' | 'clusterId' | 'from' | 'uploaderTerm' | 'uploadedMs' | 'logStart' | 'spanning'>;
+
+export interface TierLog extends ChunkedLog {
+  /** They cover `[start, end)`. */
+  readonly chunks: readonly StoredChunk[];
+  /** Null if the partition has no upload. */
+  readonly newest: NewestIndex | null;
+  /** The indexes that describe the chunks, newest first. */
+  readonly indexes: readonly ObjectName[];
+  readonly warnings: readonly string[];
+}
+
+export interface ChainOptions {
+  /** The highest log start that a notice names. */
+  readonly noticedStart: number;
+  /** Includes the records below the log start that the store still has. */
+  readonly undelete?: boolean | undefined;
+  /** Ignores later uploads. */
+  readonly untilMs?: number | undefined;
+}
+
+const newestFirst = (a: IndexSummary, b: IndexSummary): number =>
+  b.uploaderTerm - a.uploaderTerm ||
+  b.from - a.from ||
+  b.end - a.end ||
+  b.uploadedMs - a.uploadedMs ||
+  (a.digest < b.digest ? -1 : 1);
+
+const absent = (start: number, end: number, absence: string): readonly StoredChunk[] =>
+  start < end ? [{ start, end, absence, key: '', digest: '', bytes: 0, maxTimestamp: -1 }] : [];
+
+export function readLog(survey: TierSurvey, partition: number, options: ChainOptions): Promise<TierLog> {
+  return new Chain(survey, survey.partition(partition), options).read();
+}
+
+class Chain {
+  readonly #survey: TierSurvey;
+  readonly #partition: PartitionSurvey;
+  readonly #options: ChainOptions;
+  /** Newest first. */
+  readonly #candidates: readonly IndexSummary[];
+  readonly #used: ObjectName[] = [];
+  readonly #warnings: string[] = [];
+
+  constructor(survey: TierSurvey, partition: PartitionSurvey, options: ChainOptions) {
+    this.#survey = survey;
+    this.#partition = partition;
+    this.#options = options;
+    const { untilMs = Infinity } = options;
+    this.#candidates = partition.indexes.filter(({ uploadedMs }) => uploadedMs <= untilMs).sort(newestFirst);
+  }
+
+  async read(): Promise<TierLog> {
+    const name = await this.#chooseNewest();
+    const newest = name === undefined ? null : await this.#use(name);
+    const logStart = Math.max(newest?.logStart ?? 0, this.#options.noticedStart);
+    const described = newest === null ? [] : await this.#chunksUpTo(newest, logStart);
+    const kept = await this.#withoutDeleted(described, logStart);
+    const chunks = [...kept, ...this.#beyond(kept.at(-1)?.end ?? logStart)];
+    const first = chunks[0]?.start ?? logStart;
+    return {
+      index: this.#partition.partition,
+      start: this.#options.undelete === true ? first : Math.max(first, logStart),
+      end: chunks.at(-1)?.end ?? logStart,
+      chunks,
+      newest: name === undefined || newest === null ? null : headOf(newest, name),
+      indexes: this.#used,
+      warnings: this.#warnings,
+    };
+  }
+
+  /** Of several attempts at one upload, the longest that is complete. They are copies of the same log. */
+  async #chooseNewest(): Promise<IndexSummary | undefined> {
+    const [longest] = this.#candidates;
+    const attempts = this.#candidates.filter(
+      ({ uploaderTerm, from }) => uploaderTerm === longest?.uploaderTerm && from === longest.from,
+    );
+    if (longest === undefined || attempts.length === 1) return longest;
+    for (const attempt of attempts) {
+      if (!(await this.#isComplete(attempt))) continue;
+      if (attempt.end < longest.end)
+        this.#warnings.push(`offsets ${attempt.end} to ${longest.end - 1} are only in an incomplete upload, and are left out`);
+      return attempt;
+    }
+    return longest;
+  }
+
+  async #isComplete(name: IndexSummary): Promise<boolean> {
+    for (const chunk of storedChunks(await readIndex(this.#survey.source, this.#partition, name)))
+      if (chunk.end > name.from && (await this.#survey.absenceOf(chunk)) !== null) return false;
+    return true;
+  }
+
+  async #use({ end, digest }: ObjectName): Promise<RangeIndex> {
+    const index = await readIndex(this.#survey.source, this.#partition, { end, digest });
+    this.#used.push({ end, digest });
+    return index;
+  }
+
+  async #chunksUpTo(newest: RangeIndex, logStart: number): Promise<readonly StoredChunk[]> {
+    const { undelete = false } = this.#options;
+    const floor = undelete ? 0 : logStart;
+    const parts = [storedChunks(newest)];
+    for (let index = newest; index.start > floor; ) {
+      const previous = index.previous === null ? null : await orDamage(this.#use(index.previous));
+      if (previous !== null && !(previous instanceof BackupError)) {
+        index = previous;
+        parts.push(storedChunks(index));
+        continue;
+      }
+      if (previous === null && !undelete) break;
+      const boundary = previous === null ? await this.#extendToBatchStart(parts) : index.start;
+      const cause = previous?.message ?? 'they were deleted before their upload';
+      const older = await this.#olderThan(index);
+      const chunks = older === null ? [] : storedChunks(older).filter(({ end }) => end <= boundary);
+      const reached = chunks.at(-1)?.end ?? older?.start ?? (previous === null ? boundary : logStart);
+      parts.push(absent(reached, boundary, cause), chunks);
+      if (older === null) break;
+      index = older;
+    }
+    return parts.toReversed().flat();
+  }
+
+  /** Takes the place of a range's last index: an earlier index of that range, or else one of the range before. */
+  async #olderThan({ start, uploaderTerm }: RangeIndex): Promise<RangeIndex | null> {
+    const older = this.#candidates.find((each) => each.start < start && each.uploaderTerm <= uploaderTerm);
+    return older === undefined ? null : this.#use(older);
+  }
+
+  /** A range that begins at a log start inside a batch holds that whole batch. Returns where the oldest part now begins. */
+  async #extendToBatchStart(parts: (readonly StoredChunk[])[]): Promise<number> {
+    const [first, ...others] = parts.pop() ?? [];
+    if (first === undefined) return 0;
+    const contents = await orDamage(readChunk(this.#survey.source, first));
+    const [batch] = contents instanceof BackupError ? [] : batchesIn(contents, first.key);
+    const start = Math.min(first.start, batch?.header.baseOffset ?? Infinity);
+    parts.push([{ ...first, start }, ...others]);
+    return start;
+  }
+
+  /** Chunks that end at or below the log start may be gone without any damage. */
+  async #withoutDeleted(chunks: readonly StoredChunk[], logStart: number): Promise<readonly StoredChunk[]> {
+    for (const [at, chunk] of chunks.entries()) {
+      if (chunk.end > logStart) return chunks.slice(at);
+      if (this.#options.undelete === true && (await this.#survey.absenceOf(chunk)) === null) return chunks.slice(at);
+    }
+    return [];
+  }
+
+  /** An unreadable index above `end` may be the newest. */
+  #beyond(end: number): readonly StoredChunk[] {
+    const { unreadable, indexes, chunksEnd } = this.#partition;
+    const [highest] = unreadable.toSorted((a, b) => b.end - a.end);
+    const indexedEnd = [...indexes, ...unreadable].reduce((most, each) => Math.max(most, each.end), end);
+    if (chunksEnd > indexedEnd)
+      this.#warnings.push(
+        `no index describes the chunks from offset ${indexedEnd} to ${chunksEnd - 1}: their upload is unfinished, or its index is lost`,
+      );
+    return highest === undefined ? [] : absent(end, highest.end, highest.cause);
+  }
+}
+
+function headOf(index: RangeIndex, { digest }: ObjectName): NewestIndex {
+  const { end, topic, clusterId, from, uploaderTerm, uploadedMs, logStart, spanning } = index;
+  return { end, digest, topic, clusterId, from, uploaderTerm, uploadedMs, logStart, spanning };
+}

@@ -1,0 +1,151 @@
+/** Decides what a restore from tiered storage creates. It reads the store and the target, and writes nothing. */
+import { Buffer } from 'node:buffer';
+import { REMOTE_STORAGE, topicConfigDefinition } from '../../cluster/metadata/index.ts';
+import { noticedTier } from '../../tier/format/index.ts';
+import type { IndexedTopic, NoticedTier } from '../../tier/format/index.ts';
+import { BackupError } from '../backup-error.ts';
+import { totalBytes } from '../manifest.ts';
+import { fitConfigs, newName, refuseExcessReplicas, refuseExisting, TIER_RESTORE_PREFIX } from '../restore/plan.ts';
+import type { RestoreSelection } from '../restore/plan.ts';
+import type { TargetCluster } from '../restore/target-cluster.ts';
+import { fitTiering, tieringWarnings } from '../restore/tiering.ts';
+import { forEachLimited } from '../workers.ts';
+import { chooseTier, READS_AT_ONCE, storeNotices } from './catalog.ts';
+import { readLog } from './chain.ts';
+import type { TierLog } from './chain.ts';
+import type { TierSource } from './objects.ts';
+import { TierSurvey } from './survey.ts';
+
+export interface TierSelection extends Pick<RestoreSelection, 'renameTo' | 'replicationFactor' | 'configs'> {
+  /** Its name in the store. */
+  readonly topic: string;
+  /** Needed if the name has several tiers. */
+  readonly tierId?: string | undefined;
+  /** `topic` restores a deleted tier. `records` also restores what the store still has below the log start. */
+  readonly undelete?: 'topic' | 'records' | undefined;
+  readonly salvage?: boolean | undefined;
+}
+
+export interface TierPlan {
+  /** Owns the topic until it is complete. */
+  readonly owner: string;
+  readonly survey: TierSurvey;
+  readonly source: IndexedTopic;
+  readonly name: string;
+  readonly replicationFactor: number;
+  readonly wantedReplicas: number;
+  readonly configs: ReadonlyMap<string, string>;
+  /** By index. */
+  readonly partitions: readonly TierLog[];
+  readonly warnings: readonly string[];
+}
+
+type Options = TierSelection & TierSource;
+
+/** Bounds what a stray key or index can make the restore allocate. */
+const PARTITIONS_MAX = 100_000;
+
+export async function planTierRestore(options: Options, target: TargetCluster, nowMs: number): Promise<TierPlan> {
+  const { topic, renameTo } = options;
+  refuseExcessReplicas(options, target.nodes);
+  const name = newName([{ name: topic, internal: false, configs: new Map() }], renameTo ?? topic);
+  const unfinished = target.topics.get(name)?.restoredBy ?? '';
+  if (!unfinished.startsWith(TIER_RESTORE_PREFIX)) refuseExisting(target, '', [name], false);
+  const tierId = await chooseTier(options, options);
+  const warnings: string[] = [];
+  const noticed = await readDeletions(options, tierId, warnings);
+  const survey = await TierSurvey.of(options, tierId);
+  // The source may still be uploading. A repeat must copy the same logs, so the owner's name has the time of the last upload.
+  const untilMs = Number(/^tier\.(\d+)\./.exec(unfinished)?.[1] ?? survey.lastUploadMs);
+  await survey.listAgain();
+  if (survey.lastUploadMs > untilMs)
+    warnings.push(`uploads after ${new Date(untilMs).toISOString()} are not restored, because the restore had begun`);
+  const { source, partitions } = await readLogs(options, survey, noticed, untilMs);
+  const owner = `${TIER_RESTORE_PREFIX}${untilMs}.${await digestOf(options, name, partitions)}`;
+  refuseExisting(target, owner, [name], false);
+  const wantedReplicas = options.replicationFactor ?? source.replicationFactor;
+  const fitted = fitConfigs({ name, internal: false, configs: configsOf(source, target) }, name, wantedReplicas, options);
+  const configs = fitTiering(name, fitted, options.configs, target.settings);
+  const replicationFactor = Math.min(wantedReplicas, target.nodes);
+  const plan = { owner, survey, source, name, replicationFactor, wantedReplicas, configs, partitions };
+  return { ...plan, warnings: [...warnings, ...warningsOf(plan, target, nowMs)] };
+}
+
+async function readDeletions(options: Options, tierId: string, warnings: string[]): Promise<NoticedTier | null> {
+  const { topic, undelete, salvage = false } = options;
+  const { notices, damaged } = await storeNotices(options);
+  for (const key of undelete === 'records' ? [] : damaged) {
+    const problem = `the deletion notice ${key} fails its checksum, so deleted records may come back`;
+    if (!salvage) throw new BackupError('damaged', problem, 'restore without it with --salvage');
+    warnings.push(problem);
+  }
+  const noticed = noticedTier(notices, tierId);
+  if (noticed?.retired !== true || undelete !== undefined) return noticed;
+  throw new BackupError(
+    'refused',
+    `tier ${tierId} is being deleted, because topic ${topic} was deleted or its tiering turned off`,
+    'restore it with --undelete topic while its objects are there',
+  );
+}
+
+/** A partition may have no upload, and the topic may have grown since another's last one. */
+async function readLogs(
+  { undelete }: Options,
+  survey: TierSurvey,
+  noticed: NoticedTier | null,
+  untilMs: number,
+): Promise<Pick<TierPlan, 'source' | 'partitions'>> {
+  const logs = new Map<number, TierLog>();
+  const read = async (partition: number): Promise<void> => {
+    const options = { noticedStart: noticed?.logStarts[partition] ?? 0, undelete: undelete === 'records', untilMs };
+    if (!logs.has(partition)) logs.set(partition, await readLog(survey, partition, options));
+  };
+  await forEachLimited(survey.partitions, READS_AT_ONCE, read);
+  const heads = survey.partitions.flatMap((partition) => logs.get(partition)?.newest ?? []);
+  const [newest] = heads.sort((a, b) => b.topic.partitions - a.topic.partitions || b.uploadedMs - a.uploadedMs);
+  if (newest === undefined) throw new BackupError('damaged', `tier ${survey.tierId} has no readable index left`);
+  const count = Math.max(newest.topic.partitions, noticed?.logStarts.length ?? 0, (survey.partitions.at(-1) ?? 0) + 1);
+  if (count > PARTITIONS_MAX) throw new BackupError('damaged', `tier ${survey.tierId} claims ${count} partitions`);
+  const indexes = Array.from({ length: count }, (_, partition) => partition);
+  await forEachLimited(indexes, READS_AT_ONCE, read);
+  return { source: newest.topic, partitions: indexes.flatMap((partition) => logs.get(partition) ?? []) };
+}
+
+async function digestOf(options: Options, name: string, partitions: readonly TierLog[]): Promise<string> {
+  const { replicationFactor, configs = [], undelete, crypto } = options;
+  const indexes = partitions.flatMap(({ newest }) => newest?.digest ?? []);
+  const text = JSON.stringify([name, replicationFactor, [...configs], undelete === 'records', indexes]);
+  return (await crypto.sha256(Buffer.from(text))).toString('hex', 0, 6);
+}
+
+const defaultOf = ({ settings }: TargetCluster, key: string): string | undefined =>
+  settings.find((each) => each.key === topicConfigDefinition(key)?.clusterKey)?.value;
+
+/** Other defaults in the target would delete or compact the records, so the old values become configs of the topic. */
+function configsOf(source: IndexedTopic, target: TargetCluster): ReadonlyMap<string, string> {
+  const inForce = [
+    ['retention.ms', String(source.retentionMs)],
+    ['retention.bytes', String(source.retentionBytes)],
+    ['cleanup.policy', 'delete'],
+  ] as const;
+  const pins = inForce.filter(([key, value]) => value !== defaultOf(target, key));
+  return new Map([...pins, ...Object.entries(source.configs), [REMOTE_STORAGE, 'true']]);
+}
+
+function* warningsOf(plan: Omit<TierPlan, 'warnings'>, target: TargetCluster, nowMs: number): Generator<string> {
+  const { source, configs, partitions, replicationFactor, name } = plan;
+  for (const { index, warnings } of partitions) for (const text of warnings) yield `${source.name}-${index}: ${text}`;
+  if (replicationFactor !== source.replicationFactor)
+    yield `the replication factor is ${replicationFactor} instead of ${source.replicationFactor}`;
+  if (name !== source.name) yield `ACLs and permissions go by name, so those of ${source.name} do not apply to ${name}`;
+  yield* tieringWarnings(configsOf(source, target), configs);
+  const limit = (key: string): number => {
+    const value = Number(configs.get(key) ?? defaultOf(target, key));
+    return value >= 0 ? value : Infinity;
+  };
+  const oldestMs = nowMs - limit('retention.ms');
+  if (partitions.some(({ chunks }) => chunks.some(({ maxTimestamp }) => maxTimestamp >= 0 && maxTimestamp < oldestMs)))
+    yield 'records older than retention.ms will be deleted again; keep them with --config retention.ms=-1';
+  if (partitions.some(({ chunks }) => totalBytes(chunks) > limit('retention.bytes')))
+    yield 'records beyond retention.bytes will be deleted again; keep them with --config retention.bytes=-1';
+}

@@ -1,0 +1,86 @@
+/** What the listings of one tier show, with a summary of every index. */
+import type { ObjectName, RangeIndex, TierPlace } from '../../tier/format/index.ts';
+import { BackupError } from '../backup-error.ts';
+import { forEachLimited } from '../workers.ts';
+import { LISTINGS, READS_AT_ONCE, tierObjects } from './catalog.ts';
+import type { TierObject } from './catalog.ts';
+import { orDamage, readChunk, readIndex } from './objects.ts';
+import type { StoredChunk, TierSource } from './objects.ts';
+
+export type IndexSummary = ObjectName & Pick<RangeIndex, 'start' | 'from' | 'uploaderTerm' | 'uploadedMs'>;
+
+export interface PartitionSurvey extends TierPlace {
+  readonly indexes: IndexSummary[];
+  /** Listed, but both copies are damaged. */
+  readonly unreadable: (ObjectName & { readonly cause: string })[];
+  /** The highest end of a listed chunk. */
+  chunksEnd: number;
+}
+
+export class TierSurvey {
+  readonly source: TierSource;
+  readonly tierId: string;
+  /** The time of the newest upload. */
+  lastUploadMs = 0;
+  readonly #partitions = new Map<number, PartitionSurvey>();
+  readonly #chunkBytes = new Map<string, number>();
+  readonly #indexDigests = new Set<string>();
+
+  private constructor(source: TierSource, tierId: string) {
+    this.source = source;
+    this.tierId = tierId;
+  }
+
+  static async of(source: TierSource, tierId: string): Promise<TierSurvey> {
+    const survey = new TierSurvey(source, tierId);
+    for (let left = LISTINGS; left > 0; left -= 1) await survey.listAgain();
+    return survey;
+  }
+
+  /** Those that have objects. */
+  get partitions(): readonly number[] {
+    return [...this.#partitions.keys()].sort((a, b) => a - b);
+  }
+
+  partition(partition: number): PartitionSurvey {
+    const empty = { tierId: this.tierId, partition, indexes: [], unreadable: [], chunksEnd: 0 };
+    return this.#partitions.get(partition) ?? empty;
+  }
+
+  async listAgain(): Promise<void> {
+    for await (const objects of tierObjects(this.source, this.tierId))
+      await forEachLimited(objects, READS_AT_ONCE, (object) => this.#add(object));
+  }
+
+  /** Null if the chunk is there. Only one that no listing has shown is read. */
+  async absenceOf(chunk: StoredChunk): Promise<BackupError | null> {
+    if (this.#chunkBytes.get(chunk.key) === chunk.bytes) return null;
+    const read = await orDamage(readChunk(this.source, chunk));
+    return read instanceof BackupError ? read : null;
+  }
+
+  async #add(object: TierObject): Promise<void> {
+    const { key, kind, end, digest, bytes } = object;
+    const partition = this.partition(object.partition);
+    this.#partitions.set(object.partition, partition);
+    if (kind === 'chunk') {
+      this.#chunkBytes.set(key, bytes);
+      partition.chunksEnd = Math.max(partition.chunksEnd, end);
+    } else if (!this.#indexDigests.has(digest)) {
+      this.#indexDigests.add(digest);
+      await this.#summarize(partition, { end, digest });
+    }
+  }
+
+  async #summarize(partition: PartitionSurvey, name: ObjectName): Promise<void> {
+    const index = await orDamage(readIndex(this.source, partition, name));
+    if (index instanceof BackupError) {
+      // A missing one was deleted after the listing.
+      if (index.kind === 'damaged') partition.unreadable.push({ ...name, cause: index.message });
+      return;
+    }
+    const { start, from, uploaderTerm, uploadedMs } = index;
+    partition.indexes.push({ ...name, start, from, uploaderTerm, uploadedMs });
+    this.lastUploadMs = Math.max(this.lastUploadMs, uploadedMs);
+  }
+}

@@ -1,0 +1,168 @@
+/** Reads every chunk and index that a restore or the cluster needs, and checks them down to the CRC of each batch. */
+import { indexKeys, noticedTier } from '../../tier/format/index.ts';
+import type { NoticedTier, ObjectName, TierPlace } from '../../tier/format/index.ts';
+import { BackupError } from '../backup-error.ts';
+import { totalBytes } from '../manifest.ts';
+import { forEachLimited } from '../workers.ts';
+import { findTiers, READS_AT_ONCE, storeNotices, tierFolders } from './catalog.ts';
+import type { NamedTier, TierChoice } from './catalog.ts';
+import { readLog } from './chain.ts';
+import type { TierLog } from './chain.ts';
+import { orDamage, readCheckedChunk, readIndex, readIndexCopy, storedChunks } from './objects.ts';
+import type { StoredChunk, TierSource } from './objects.ts';
+import { TierSurvey } from './survey.ts';
+
+interface RecordedPartition {
+  readonly logStart: number;
+  readonly tieredEnd: number;
+  readonly ranges: readonly { readonly end: number; readonly indexDigest: string }[];
+}
+
+/** What a cluster's metadata says of a tiered topic. */
+export interface RecordedTier {
+  readonly id: string;
+  readonly topic: string;
+  readonly partitions: readonly RecordedPartition[];
+}
+
+export interface TierVerifyOptions extends TierSource, TierChoice {
+  /** All tiers of a cluster, read before this call. */
+  readonly recorded?: readonly RecordedTier[] | undefined;
+  readonly onProgress?: ((doneBytes: number, totalBytes: number) => void) | undefined;
+}
+
+export interface VerifiedTier extends NamedTier {
+  /** A deleted tier is not read. */
+  readonly state: 'intact' | 'damaged' | 'deleted';
+  readonly bytes: number;
+  readonly problems: readonly string[];
+  /** Findings that are no damage. */
+  readonly warnings: readonly string[];
+}
+
+export interface TierVerification {
+  readonly tiers: readonly VerifiedTier[];
+  /** Damage that belongs to no tier. */
+  readonly problems: readonly string[];
+}
+
+interface Check extends NamedTier {
+  readonly isDeleted: boolean;
+  /** By key. */
+  readonly chunks: Map<string, { readonly chunk: StoredChunk; readonly where: string }>;
+  readonly problems: Set<string>;
+  readonly warnings: string[];
+}
+
+const CHUNKS_AT_ONCE = 4;
+
+export async function verifyTiers(options: TierVerifyOptions): Promise<TierVerification> {
+  const tiers = await tiersToVerify(options);
+  const { notices, damaged } = await storeNotices(options);
+  const checks: Check[] = [];
+  for (const tier of tiers) checks.push(await checkIndexes(options, tier, noticedTier(notices, tier.id)));
+  const reads = checks.flatMap(({ chunks, problems }) => [...chunks.values()].map((each) => ({ ...each, problems })));
+  const total = totalBytes(reads.map(({ chunk }) => chunk));
+  let done = 0;
+  await forEachLimited(reads, CHUNKS_AT_ONCE, async ({ chunk, where, problems }) => {
+    const read = await orDamage(readCheckedChunk(options, chunk));
+    if (read instanceof BackupError) problems.add(`${where}, offsets ${chunk.start} to ${chunk.end - 1}: ${read.message}`);
+    options.onProgress?.((done += chunk.bytes), total);
+  });
+  // This throws if the whole store has failed, and not just some objects.
+  await tierFolders(options);
+  return { tiers: checks.map(resultOf), problems: damaged.map((key) => `the deletion notice ${key} fails its checksum`) };
+}
+
+function resultOf({ id, topic, isDeleted, chunks, problems, warnings }: Check): VerifiedTier {
+  const state = isDeleted ? 'deleted' : problems.size > 0 ? 'damaged' : 'intact';
+  const bytes = totalBytes([...chunks.values()].map(({ chunk }) => chunk));
+  return { id, topic, state, bytes, problems: [...problems].sort(), warnings };
+}
+
+/** A tier that the cluster records is checked even if the store has none of its objects. */
+async function tiersToVerify(options: TierVerifyOptions): Promise<readonly NamedTier[]> {
+  const { topic, tierId, recorded = [] } = options;
+  const isChosen = (each: NamedTier): boolean => (topic ?? each.topic) === each.topic && (tierId ?? each.id) === each.id;
+  const known = recorded.filter(isChosen).map((each) => ({ id: each.id, topic: each.topic }));
+  const stored = (await findTiers(options, known.length > 0 ? {} : options)).filter(isChosen);
+  return [...new Map([...stored, ...known].map((each) => [each.id, each])).values()];
+}
+
+async function checkIndexes(options: TierVerifyOptions, tier: NamedTier, noticed: NoticedTier | null): Promise<Check> {
+  const recorded = options.recorded?.find(({ id }) => id === tier.id);
+  const isDeleted = noticed?.retired === true && recorded === undefined;
+  const check: Check = { ...tier, isDeleted, chunks: new Map(), problems: new Set(), warnings: [] };
+  const name = tier.topic ?? tier.id;
+  if (isDeleted) return check;
+  if (options.recorded !== undefined && recorded === undefined)
+    check.warnings.push(`${name}: the cluster has no topic with tier ${tier.id}`);
+  if (noticed?.retired === true) check.problems.add(`${name}: a notice announces its deletion, but the cluster uses it`);
+  const survey = await TierSurvey.of(options, tier.id);
+  for (const partition of new Set([...survey.partitions, ...(recorded?.partitions.keys() ?? [])])) {
+    const log = await readLog(survey, partition, { noticedStart: noticed?.logStarts[partition] ?? 0 });
+    const each = { source: options, check, place: { tierId: tier.id, partition }, where: `${name}-${partition}` };
+    await checkPartition(each, log, recorded?.partitions[partition]);
+  }
+  return check;
+}
+
+interface PartitionCheck {
+  readonly source: TierSource;
+  readonly check: Check;
+  readonly place: TierPlace;
+  readonly where: string;
+}
+
+async function checkPartition(context: PartitionCheck, log: TierLog, recorded?: RecordedPartition): Promise<void> {
+  const { check, where } = context;
+  const ranges = (recorded?.ranges ?? []).map(({ end, indexDigest }) => ({ end, digest: indexDigest }));
+  for (const text of log.warnings) check.warnings.push(`${where}: ${text}`);
+  for (const chunk of log.chunks) check.chunks.set(chunk.key || `${where} ${chunk.start}`, { chunk, where });
+  const needed = log.indexes.filter(({ end }) => end > log.start);
+  const indexes = new Map([...needed, ...ranges].map((each) => [each.digest, each]));
+  await forEachLimited([...indexes.values()], READS_AT_ONCE, (name) => {
+    const mayBeUnfinished = name.digest === log.newest?.digest && !ranges.includes(name);
+    return checkCopies(context, name, mayBeUnfinished);
+  });
+  if (recorded !== undefined) await compare(context, log, recorded, ranges);
+}
+
+async function checkCopies(
+  { source, check, place, where }: PartitionCheck,
+  name: ObjectName,
+  mayBeUnfinished: boolean,
+): Promise<void> {
+  for (const key of indexKeys(place, name)) {
+    const read = await orDamage(readIndexCopy(source, place, name, key));
+    if (!(read instanceof BackupError)) continue;
+    if (mayBeUnfinished && read.kind === 'missing')
+      check.warnings.push(`${where}: the newest index has one copy, as in an unfinished upload: ${read.message}`);
+    else check.problems.add(`${where}, index: ${read.message}`);
+  }
+}
+
+/** Adds the chunks that the cluster reads, and checks that a restore would get the same records. */
+async function compare(
+  { source, check, place, where }: PartitionCheck,
+  log: TierLog,
+  { logStart, tieredEnd }: RecordedPartition,
+  ranges: readonly ObjectName[],
+): Promise<void> {
+  if (ranges.length === 0) return;
+  if (log.end < tieredEnd)
+    check.problems.add(`${where}: the cluster records uploads up to offset ${tieredEnd}, but a restore would end at ${log.end}`);
+  // The log start may have advanced since the metadata was read.
+  if (log.start > logStart)
+    check.warnings.push(`${where}: the cluster's log start was ${logStart}, but a restore would start at ${log.start}`);
+  const restored = new Set(log.chunks.map(({ key }) => key));
+  for (const name of ranges) {
+    const index = await orDamage(readIndex(source, place, name));
+    const chunks = index instanceof BackupError ? [] : storedChunks(index).filter(({ end }) => end > logStart);
+    for (const chunk of chunks) check.chunks.set(chunk.key, { chunk, where });
+    // Above `from`, another attempt at the same upload may have other chunks.
+    const other = chunks.find(({ key, end }) => end > log.start && end <= (log.newest?.from ?? 0) && !restored.has(key));
+    if (other !== undefined)
+      check.problems.add(`${where}: a restore would not use the chunk that the cluster records at offset ${other.start}`);
+  }
+}
