@@ -11,9 +11,15 @@ import type { On, Options } from './program-shared.ts';
 const load = () => import('./commands/backup.ts');
 
 function repositoryOptions(command: Command, flag: '--to' | '--from'): Command {
+  return s3Options(
+    command
+      .requiredOption(`${flag} <location>`, 'the repository: a directory on this machine, or s3://BUCKET/PREFIX')
+      .option('--key-file <file>', 'encryption key: 32 random bytes in hex or base64'),
+  );
+}
+
+export function s3Options(command: Command): Command {
   return command
-    .requiredOption(`${flag} <location>`, 'the repository: a directory on this machine, or s3://BUCKET/PREFIX')
-    .option('--key-file <file>', 'encryption key: 32 random bytes in hex or base64')
     .option('--s3-endpoint <url>', 'address of the S3 service (default: AWS_ENDPOINT_URL_S3, then AWS_ENDPOINT_URL)')
     .option(
       '--s3-region <name>',

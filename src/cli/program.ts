@@ -31,6 +31,7 @@ import { addConnectionCommands } from './program-connection.ts';
 import { addRoutingCommands } from './program-routing.ts';
 import { addMirrorCommands } from './program-mirror.ts';
 import { addScheduleCommands } from './program-schedules.ts';
+import { addTierCommands } from './program-tier.ts';
 import { quotaCommands } from './program-quota.ts';
 import { schemaCommands } from './program-schemas.ts';
 
@@ -430,6 +431,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
   addConnectionCommands(program, on);
   addAccessCommands(program, on);
   addBackupCommands(program, on);
+  addTierCommands(program, on);
   addShellCommands(program);
   completeCommands(program);
   return program;

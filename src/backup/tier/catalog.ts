@@ -146,8 +146,9 @@ export async function listTiers(source: TierSource, choice: TierChoice = {}): Pr
 }
 
 /** Never guesses: a name has a tier for each time that its topic was created or its tiering turned on. */
-export async function chooseTier(source: TierSource, choice: TierChoice): Promise<string> {
-  const [only, ...others] = await findTiers(source, choice);
+export async function chooseTier(source: TierSource, choice: TierChoice, chosenBefore?: string): Promise<string> {
+  const tiers = await findTiers(source, choice);
+  const [only, ...others] = tiers.some(({ id }) => id === chosenBefore) ? tiers.filter(({ id }) => id === chosenBefore) : tiers;
   if (only !== undefined && others.length === 0) return only.id;
   const options = (await listTiers(source, choice)).map(({ id, lastUploadMs, deleted }) => {
     const time = lastUploadMs === null ? 'unknown' : new Date(lastUploadMs).toISOString();

@@ -42,6 +42,8 @@ export interface TierPlan {
 
 type Options = TierSelection & TierSource;
 
+/** `tier.<time of the last upload>.<tier id>.<digest of the options and the newest indexes>` */
+const OWNER = /^tier\.(\d+)\.([^.]+)\./;
 /** Bounds what a stray key or index can make the restore allocate. */
 const PARTITIONS_MAX = 100_000;
 
@@ -51,17 +53,19 @@ export async function planTierRestore(options: Options, target: TargetCluster, n
   const name = newName([{ name: topic, internal: false, configs: new Map() }], renameTo ?? topic);
   const unfinished = target.topics.get(name)?.restoredBy ?? '';
   if (!unfinished.startsWith(TIER_RESTORE_PREFIX)) refuseExisting(target, '', [name], false);
-  const tierId = await chooseTier(options, options);
+  const [, beganUntil, beganWith] = OWNER.exec(unfinished) ?? [];
+  // If the target uses the same store, the interrupted run has added a tier with the same name.
+  const tierId = await chooseTier(options, options, beganWith);
   const warnings: string[] = [];
   const noticed = await readDeletions(options, tierId, warnings);
   const survey = await TierSurvey.of(options, tierId);
   // The source may still be uploading. A repeat must copy the same logs, so the owner's name has the time of the last upload.
-  const untilMs = Number(/^tier\.(\d+)\./.exec(unfinished)?.[1] ?? survey.lastUploadMs);
+  const untilMs = Number(beganUntil ?? survey.lastUploadMs);
   await survey.listAgain();
   if (survey.lastUploadMs > untilMs)
     warnings.push(`uploads after ${new Date(untilMs).toISOString()} are not restored, because the restore had begun`);
   const { source, partitions } = await readLogs(options, survey, noticed, untilMs);
-  const owner = `${TIER_RESTORE_PREFIX}${untilMs}.${await digestOf(options, name, partitions)}`;
+  const owner = `${TIER_RESTORE_PREFIX}${untilMs}.${tierId}.${await digestOf(options, name, partitions)}`;
   refuseExisting(target, owner, [name], false);
   const wantedReplicas = options.replicationFactor ?? source.replicationFactor;
   const fitted = fitConfigs({ name, internal: false, configs: configsOf(source, target) }, name, wantedReplicas, options);
