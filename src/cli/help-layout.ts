@@ -10,7 +10,7 @@ const TASKS: Readonly<Record<string, readonly string[]>> = {
   'Queues and jobs:': ['queue', 'dlq', 'message', 'schedule'],
   'AMQP and STOMP routing:': ['exchange', 'binding', 'vhost', 'policy'],
   'Configure and secure:': ['config', 'user', 'acl', 'quota', 'cert'],
-  'Back up and migrate:': ['backup', 'mirror', 'definitions'],
+  'Back up and migrate:': ['backup', 'tier', 'mirror', 'definitions'],
   'Diagnose:': ['doctor', 'top', 'explain', 'connection', 'log', 'wire'],
 };
 

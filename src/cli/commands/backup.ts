@@ -16,6 +16,7 @@ import { isCoordinatorTopic } from '../../backup/restore/index.ts';
 import { beginBackup, ClientError } from '../../client/index.ts';
 import { NodeClock, NodeCrypto } from '../../platform/runtime/index.ts';
 import { refuseSharedFileSystem } from '../backup/default-location.ts';
+import { damageFound } from '../backup/exit-codes.ts';
 import { nameList } from '../backup/name-list.ts';
 import { openRepository, repositoryPorts, selectBackup, timeText } from '../backup/open-repository.ts';
 import type { RepositoryFlags } from '../backup/open-repository.ts';
@@ -26,7 +27,6 @@ import { CliError, EXIT } from '../exit-code.ts';
 import type { Terminal } from '../open-context.ts';
 import { bytesText, counted, facts, listing, printable, render } from '../output.ts';
 
-const PROBLEMS_SHOWN_MAX = 20;
 const RESTARTS_MAX = 3;
 
 const named = (id: string): { readonly id: string; readonly time: string } => ({ id, time: timeText(backupTime(id)) });
@@ -182,13 +182,9 @@ export async function backupVerify(
   terminal.write(await render(listing(items, '', ['time', 'id', 'state'], rows), terminal.format));
   const problems = [...new Set(items.flatMap((item) => item.problems))];
   if (problems.length === 0) return;
-  const more =
-    problems.length > PROBLEMS_SHOWN_MAX ? [`and ${problems.length - PROBLEMS_SHOWN_MAX} more; see -o json`] : [];
-  const headline = `damage in ${items.filter(({ intact }) => !intact).length} of ${counted(items.length, 'backup')}`;
-  const lines = [headline, ...problems.slice(0, PROBLEMS_SHOWN_MAX).map(printable), ...more];
-  throw new CliError(
-    EXIT.data,
-    lines.join('\n  '),
+  throw damageFound(
+    `damage in ${items.filter(({ intact }) => !intact).length} of ${counted(items.length, 'backup')}`,
+    problems,
     '`flotilla backup create` makes an intact backup; without the cluster, restore with --salvage',
   );
 }

@@ -34,6 +34,7 @@ import { RECORD_ENDPOINTS } from './endpoints/records.ts';
 import { ROUTING_ENDPOINTS } from './endpoints/routing.ts';
 import { SCHEDULE_ENDPOINTS } from './endpoints/schedules.ts';
 import { SESSION_ENDPOINTS } from './endpoints/session.ts';
+import { TIER_ENDPOINTS } from './endpoints/tiers.ts';
 import { TOPIC_ENDPOINTS } from './endpoints/topics.ts';
 import { USER_ENDPOINTS } from './endpoints/users.ts';
 import { WRITE_RATES } from './endpoints/write-rates.ts';
@@ -51,6 +52,7 @@ export interface ApiOptions extends Pick<ApiServices, 'node' | 'view' | 'faultCo
 export const ENDPOINTS: readonly Endpoint[] = [
   ...CLUSTER_ENDPOINTS,
   ...AUTOPILOT_ENDPOINTS,
+  ...TIER_ENDPOINTS,
   ...TOPIC_ENDPOINTS,
   ...RECORD_ENDPOINTS,
   WRITE_RATES,
