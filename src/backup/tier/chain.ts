@@ -41,9 +41,6 @@ const newestFirst = (a: IndexSummary, b: IndexSummary): number =>
   b.uploadedMs - a.uploadedMs ||
   (a.digest < b.digest ? -1 : 1);
 
-const absent = (start: number, end: number, absence: string): readonly StoredChunk[] =>
-  start < end ? [{ start, end, absence, key: '', digest: '', bytes: 0, maxTimestamp: -1 }] : [];
-
 export function readLog(survey: TierSurvey, partition: number, options: ChainOptions): Promise<TierLog> {
   return new Chain(survey, survey.partition(partition), options).read();
 }
@@ -129,7 +126,7 @@ class Chain {
       const older = await this.#olderThan(index);
       const chunks = older === null ? [] : storedChunks(older).filter(({ end }) => end <= boundary);
       const reached = chunks.at(-1)?.end ?? older?.start ?? (previous === null ? boundary : logStart);
-      parts.push(absent(reached, boundary, cause), chunks);
+      parts.push(this.#absent(reached, boundary, cause), chunks);
       if (older === null) break;
       index = older;
     }
@@ -171,7 +168,12 @@ class Chain {
       this.#warnings.push(
         `no index describes the chunks from offset ${indexedEnd} to ${chunksEnd - 1}: their upload is unfinished, or its index is lost`,
       );
-    return highest === undefined ? [] : absent(end, highest.end, highest.cause);
+    return highest === undefined ? [] : this.#absent(end, highest.end, highest.cause);
+  }
+
+  #absent(start: number, end: number, absence: string): readonly StoredChunk[] {
+    const nothing = { place: this.#partition, key: '', digest: '', bytes: 0, maxTimestamp: -1 };
+    return start < end ? [{ ...nothing, start, end, absence }] : [];
   }
 }
 

@@ -2,11 +2,10 @@
 import { batchCrc } from '../../../storage/batch/index.ts';
 import { isStoreError } from '../../platform/ports/index.ts';
 import type { CryptoPort, ObjectStore } from '../../platform/ports/index.ts';
-import { chunkKey, decodeIndex, INDEX_BYTES_MAX, indexKeys } from '../../tier/format/index.ts';
-import type { ObjectName, RangeIndex, TierPlace } from '../../tier/format/index.ts';
+import { chunkKey, loadChunk, loadIndexCopy } from '../../tier/format/index.ts';
+import type { BadObject, ObjectName, RangeIndex, TierChunk, TierPlace } from '../../tier/format/index.ts';
 import { BackupError, orFailure } from '../backup-error.ts';
 import { batchesIn } from '../batch-runs.ts';
-import type { LogChunk } from '../manifest.ts';
 
 export interface TierSource {
   /** Failed calls are not retried here. */
@@ -15,19 +14,20 @@ export interface TierSource {
   readonly isInterrupted?: (() => boolean) | undefined;
 }
 
-export interface StoredChunk extends LogChunk {
+export interface StoredChunk extends TierChunk {
+  readonly place: TierPlace;
   readonly key: string;
-  readonly maxTimestamp: number;
   /** Set if this stands for offsets that no index describes. It says why. */
   readonly absence?: string;
 }
 
-export const SALVAGE_ADVICE = 'put back a copy of the object, or restore everything else with --salvage';
+const SALVAGE_ADVICE = 'put back a copy of the object, or restore everything else with --salvage';
 
 export const orDamage = <T>(work: Promise<T>): Promise<T | BackupError> => orFailure(work, ['damaged', 'missing']);
 
 export function storedChunks(index: RangeIndex): readonly StoredChunk[] {
-  return index.chunks.map((chunk) => ({ ...chunk, key: chunkKey(index, chunk) }));
+  const place = { tierId: index.tierId, partition: index.partition };
+  return index.chunks.map((chunk) => ({ ...chunk, place, key: chunkKey(place, chunk) }));
 }
 
 export function checkInterrupt({ isInterrupted }: TierSource): void {
@@ -35,22 +35,24 @@ export function checkInterrupt({ isInterrupted }: TierSource): void {
 }
 
 const damaged = (key: string, problem: string): BackupError =>
-  new BackupError('damaged', `${key} ${problem}`, SALVAGE_ADVICE);
+  new BackupError('damaged', `${key} is damaged: it ${problem}`, SALVAGE_ADVICE);
 
-async function readObject(source: TierSource, key: string, digest: string, bytesMax: number): Promise<Buffer> {
+/** An object that the store refuses to return, such as an archived one, counts as damaged. */
+async function loaded<Loaded extends { readonly kind: 'loaded' }>(
+  source: TierSource,
+  load: () => Promise<Loaded | BadObject>,
+): Promise<Loaded> {
   checkInterrupt(source);
-  const contents = await source.store.get(key, { bytesMax }).catch((error: unknown) => {
-    if (isStoreError(error, 'missing')) throw new BackupError('missing', `${key} is missing`, SALVAGE_ADVICE);
-    if (isStoreError(error, 'too-large')) throw damaged(key, `has more than ${bytesMax} bytes`);
-    throw isStoreError(error, 'failed') ? damaged(key, `cannot be read: ${error.message}`) : error;
+  const result = await load().catch((error: unknown) => {
+    throw isStoreError(error, 'failed') ? new BackupError('damaged', error.message, SALVAGE_ADVICE) : error;
   });
-  if ((await source.crypto.sha256(contents)).toString('hex') !== digest) throw damaged(key, 'fails its checksum');
-  return contents;
+  if (result.kind === 'loaded') return result;
+  throw new BackupError(result.kind, result.reason, SALVAGE_ADVICE);
 }
 
-export function readChunk(source: TierSource, { key, digest, bytes, absence }: StoredChunk): Promise<Buffer> {
-  if (absence === undefined) return readObject(source, key, digest, bytes);
-  return Promise.reject(new BackupError('missing', absence, 'restore everything else with --salvage'));
+export async function readChunk(source: TierSource, chunk: StoredChunk): Promise<Buffer> {
+  if (chunk.absence !== undefined) throw new BackupError('missing', chunk.absence, 'restore everything else with --salvage');
+  return (await loaded(source, () => loadChunk(source, chunk.place, chunk))).contents;
 }
 
 /** Also checks that its batches are intact, and cover exactly its offsets. */
@@ -68,27 +70,15 @@ export async function readCheckedChunk(source: TierSource, chunk: StoredChunk): 
   return contents;
 }
 
-export async function readIndexCopy(
-  source: TierSource,
-  place: TierPlace,
-  name: ObjectName,
-  key: string,
-): Promise<RangeIndex> {
-  const decoded = decodeIndex(await readObject(source, key, name.digest, INDEX_BYTES_MAX));
-  if (decoded.kind === 'invalid') throw damaged(key, `cannot be used: ${decoded.reason}`);
-  const { index } = decoded;
-  if (index.tierId === place.tierId && index.partition === place.partition && index.end === name.end) return index;
-  throw damaged(key, `describes partition ${index.partition} of tier ${index.tierId} up to offset ${index.end}`);
+export async function readIndexCopy(source: TierSource, place: TierPlace, name: ObjectName, copy: 0 | 1): Promise<RangeIndex> {
+  return (await loaded(source, () => loadIndexCopy(source, place, name, copy))).index;
 }
 
 /** Reads either copy. The failure is `missing` only if both are. */
 export async function readIndex(source: TierSource, place: TierPlace, name: ObjectName): Promise<RangeIndex> {
-  const failures: BackupError[] = [];
-  for (const key of indexKeys(place, name)) {
-    const index = await orDamage(readIndexCopy(source, place, name, key));
-    if (!(index instanceof BackupError)) return index;
-    failures.push(index);
-  }
-  const kind = failures.every((each) => each.kind === 'missing') ? 'missing' : 'damaged';
-  throw new BackupError(kind, failures.map(({ message }) => message).join(', and '), SALVAGE_ADVICE);
+  const first = await orDamage(readIndexCopy(source, place, name, 0));
+  const second = first instanceof BackupError ? await orDamage(readIndexCopy(source, place, name, 1)) : first;
+  if (!(second instanceof BackupError)) return second;
+  const failure = second.kind === 'missing' && first instanceof BackupError ? first : second;
+  throw new BackupError(failure.kind, `neither copy of an index can be read: ${failure.message}`, SALVAGE_ADVICE);
 }

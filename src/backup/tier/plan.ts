@@ -1,7 +1,7 @@
 /** Decides what a restore from tiered storage creates. It reads the store and the target, and writes nothing. */
 import { Buffer } from 'node:buffer';
 import { REMOTE_STORAGE, topicConfigDefinition } from '../../cluster/metadata/index.ts';
-import { noticedTier } from '../../tier/format/index.ts';
+import { digestOf, noticedTier } from '../../tier/format/index.ts';
 import type { IndexedTopic, NoticedTier } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { totalBytes } from '../manifest.ts';
@@ -65,7 +65,7 @@ export async function planTierRestore(options: Options, target: TargetCluster, n
   if (survey.lastUploadMs > untilMs)
     warnings.push(`uploads after ${new Date(untilMs).toISOString()} are not restored, because the restore had begun`);
   const { source, partitions } = await readLogs(options, survey, noticed, untilMs);
-  const owner = `${TIER_RESTORE_PREFIX}${untilMs}.${tierId}.${await digestOf(options, name, partitions)}`;
+  const owner = `${TIER_RESTORE_PREFIX}${untilMs}.${tierId}.${await restoreDigest(options, name, partitions)}`;
   refuseExisting(target, owner, [name], false);
   const wantedReplicas = options.replicationFactor ?? source.replicationFactor;
   const fitted = fitConfigs({ name, internal: false, configs: configsOf(source, target) }, name, wantedReplicas, options);
@@ -115,11 +115,11 @@ async function readLogs(
   return { source: newest.topic, partitions: indexes.flatMap((partition) => logs.get(partition) ?? []) };
 }
 
-async function digestOf(options: Options, name: string, partitions: readonly TierLog[]): Promise<string> {
+async function restoreDigest(options: Options, name: string, partitions: readonly TierLog[]): Promise<string> {
   const { replicationFactor, configs = [], undelete, crypto } = options;
   const indexes = partitions.flatMap(({ newest }) => newest?.digest ?? []);
   const text = JSON.stringify([name, replicationFactor, [...configs], undelete === 'records', indexes]);
-  return (await crypto.sha256(Buffer.from(text))).toString('hex', 0, 6);
+  return (await digestOf(crypto, Buffer.from(text))).slice(0, 12);
 }
 
 const defaultOf = ({ settings }: TargetCluster, key: string): string | undefined =>

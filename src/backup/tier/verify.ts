@@ -1,5 +1,5 @@
 /** Reads every chunk and index that a restore or the cluster needs, and checks them down to the CRC of each batch. */
-import { indexKeys, noticedTier } from '../../tier/format/index.ts';
+import { noticedTier } from '../../tier/format/index.ts';
 import type { NoticedTier, ObjectName, TierPlace } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { totalBytes } from '../manifest.ts';
@@ -133,8 +133,8 @@ async function checkCopies(
   name: ObjectName,
   mayBeUnfinished: boolean,
 ): Promise<void> {
-  for (const key of indexKeys(place, name)) {
-    const read = await orDamage(readIndexCopy(source, place, name, key));
+  for (const copy of [0, 1] as const) {
+    const read = await orDamage(readIndexCopy(source, place, name, copy));
     if (!(read instanceof BackupError)) continue;
     if (mayBeUnfinished && read.kind === 'missing')
       check.warnings.push(`${where}: the newest index has one copy, as in an unfinished upload: ${read.message}`);
