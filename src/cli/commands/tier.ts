@@ -5,10 +5,11 @@ import { NodeCrypto } from '../../platform/runtime/index.ts';
 import { apiPath } from '../admin-servers.ts';
 import { timeText } from '../backup/open-repository.ts';
 import { openStoreAt } from '../backup/open-store.ts';
+import type { S3Flags } from '../backup/open-store.ts';
 import { damageFound } from '../backup/exit-codes.ts';
 import { progressBar } from '../backup/progress.ts';
 import { noticeOn, runControls } from '../backup/run-controls.ts';
-import type { S3Flags } from '../backup/s3-location.ts';
+
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import type { Terminal } from '../open-context.ts';

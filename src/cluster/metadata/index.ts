@@ -255,6 +255,7 @@ export {
   DELETE_ON_DISABLE,
   REMOTE_STORAGE,
   SAME_AS_TOTAL,
+  TIER_CONFIGS,
   TIERED_SEGMENT_BYTES,
   wantsTiering,
 } from './tier-config.ts';
