@@ -16,7 +16,9 @@ function storeOptions(command: Command): Command {
 
 export function addTierCommands(program: Command, on: On): void {
   const tier = program.command('tier').description('list, verify and restore the topics in tiered storage');
-  const list = withOutput(storeOptions(tier.command('list').description('list the topics in a store; needs no cluster')));
+  const list = withOutput(
+    storeOptions(tier.command('list').description('list the topics in a store; needs no cluster')),
+  );
   list.action(async () => {
     const { openTerminal } = await import('./open-context.ts');
     await (await load()).tierList(openTerminal(list.opts<{ output: Format }>().output), list.opts());

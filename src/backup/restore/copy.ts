@@ -33,7 +33,10 @@ const LARGE_AT_ONCE = 3;
 const SMALL_AT_ONCE = 32;
 const APPENDS_IN_FLIGHT = 2;
 
-export async function copyLogs<Log extends ChunkedLog>(context: CopyContext<Log>, topics: readonly CopiedTopic<Log>[]): Promise<void> {
+export async function copyLogs<Log extends ChunkedLog>(
+  context: CopyContext<Log>,
+  topics: readonly CopiedTopic<Log>[],
+): Promise<void> {
   const logs = topics.flatMap((topic) => topic.partitions.map((log) => ({ topic, log })));
   const isLarge = ({ log }: (typeof logs)[number]): boolean => totalBytes(log.chunks) > LARGE_BYTES;
   const copy = ({ topic, log }: (typeof logs)[number], hasFailed: () => boolean): Promise<void> =>

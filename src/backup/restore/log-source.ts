@@ -30,7 +30,10 @@ const chunksOf = <Log extends ChunkedLog>({ chunks, start }: Log): readonly Chun
   chunks.filter(({ end }) => end > start);
 
 export function backupSource(repository: Repository): LogSource {
-  return new LogSource({ read: (chunk) => repository.read(chunk), readChecked: (chunk) => readChecked(repository, chunk) });
+  return new LogSource({
+    read: (chunk) => repository.read(chunk),
+    readChecked: (chunk) => readChecked(repository, chunk),
+  });
 }
 
 export class LogSource<Log extends ChunkedLog = PartitionBackup> {

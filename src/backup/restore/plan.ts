@@ -217,7 +217,12 @@ export function newName([topic, ...others]: readonly SourceTopic[], wanted: stri
   return name;
 }
 
-export function refuseExisting(target: Pick<Target, 'topics'>, restore: string, names: readonly string[], full: boolean): void {
+export function refuseExisting(
+  target: Pick<Target, 'topics'>,
+  restore: string,
+  names: readonly string[],
+  full: boolean,
+): void {
   const taken = names.filter((name) => {
     const existing = target.topics.get(name);
     return existing !== undefined && existing.restoredBy !== restore && !isCoordinatorTopic(name);
@@ -270,7 +275,12 @@ function planTopic(
   const wanted = placementOf(source).wantedReplicas || (source.internal ? DEFAULT_REDUNDANCY : 0);
   const wantedReplicas = selection.replicationFactor ?? Math.max(wanted, topicReplicationFactor(source));
   // `min.insync.replicas` never counts for more than a partition's replicas, so it need not be lowered until they are back.
-  const configs = fitTiering(name, fitConfigs(configured, name, wantedReplicas, selection), selection.configs, target.settings);
+  const configs = fitTiering(
+    name,
+    fitConfigs(configured, name, wantedReplicas, selection),
+    selection.configs,
+    target.settings,
+  );
   const { isDefault: wasDefault = source.internal && placementOf(source).wantedReplicas === 0 } = placementOf(source);
   const isDefault = wasDefault && wantedReplicas !== selection.replicationFactor;
   const exists = target.topics.has(name);

@@ -57,7 +57,8 @@ export async function* tierObjects(source: TierSource, tierId: string): AsyncGen
 export async function tierFolders({ store }: TierSource): Promise<readonly string[]> {
   const names = new Set<string>();
   for (let left = LISTINGS; left > 0; left -= 1)
-    for await (const { folders } of listPages(store, '', { shallow: true })) for (const name of folders) names.add(name);
+    for await (const { folders } of listPages(store, '', { shallow: true }))
+      for (const name of folders) names.add(name);
   if (names.size > 0) return [...names].filter((name) => !OTHER_FOLDERS.includes(name)).sort();
   throw new BackupError(
     'missing',
@@ -111,7 +112,8 @@ export async function findTiers(source: TierSource, { topic, tierId }: TierChoic
   const names = someOf([...new Set(tiers.map((each) => each.topic ?? `tier ${each.id} without a readable index`))]);
   if (tierId === undefined)
     throw new BackupError('missing', `${location} has no uploads of topic ${topic}`, `it has ${names || 'no topics'}`);
-  const problem = tiers.length === 0 ? `${location} has no tier ${tierId}` : `tier ${tierId} holds ${names}, not ${topic}`;
+  const problem =
+    tiers.length === 0 ? `${location} has no tier ${tierId}` : `tier ${tierId} holds ${names}, not ${topic}`;
   throw new BackupError('missing', problem, 'copy an id from `flotilla tier list`');
 }
 
@@ -148,15 +150,14 @@ export async function listTiers(source: TierSource, choice: TierChoice = {}): Pr
 /** Never guesses: a name has a tier for each time that its topic was created or its tiering turned on. */
 export async function chooseTier(source: TierSource, choice: TierChoice, chosenBefore?: string): Promise<string> {
   const tiers = await findTiers(source, choice);
-  const [only, ...others] = tiers.some(({ id }) => id === chosenBefore) ? tiers.filter(({ id }) => id === chosenBefore) : tiers;
+  const [only, ...others] = tiers.some(({ id }) => id === chosenBefore)
+    ? tiers.filter(({ id }) => id === chosenBefore)
+    : tiers;
   if (only !== undefined && others.length === 0) return only.id;
-  const options = (await listTiers(source, choice)).map(({ id, lastUploadMs, deleted }) => {
-    const time = lastUploadMs === null ? 'unknown' : new Date(lastUploadMs).toISOString();
-    return `${id} (last upload ${time}${deleted ? ', deleted' : ''})`;
-  });
+  const options = (await listTiers(source, choice)).map(({ id, deleted }) => (deleted ? `${id} (deleted)` : id));
   throw new BackupError(
     'refused',
     `${source.store.location} has ${options.length} tiers of topic ${choice.topic}`,
-    `choose one with --tier: ${someOf(options.toReversed())}; \`flotilla tier list\` shows more`,
+    `choose one with --tier; newest first: ${someOf(options.toReversed())}; see also \`flotilla tier list\``,
   );
 }

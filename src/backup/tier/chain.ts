@@ -91,7 +91,9 @@ class Chain {
     for (const attempt of attempts) {
       if (!(await this.#isComplete(attempt))) continue;
       if (attempt.end < longest.end)
-        this.#warnings.push(`offsets ${attempt.end} to ${longest.end - 1} are only in an incomplete upload, and are left out`);
+        this.#warnings.push(
+          `offsets ${attempt.end} to ${longest.end - 1} are only in an incomplete upload, and are left out`,
+        );
       return attempt;
     }
     return longest;
@@ -113,7 +115,7 @@ class Chain {
     const { undelete = false } = this.#options;
     const floor = undelete ? 0 : logStart;
     const parts = [storedChunks(newest)];
-    for (let index = newest; index.start > floor; ) {
+    for (let index = newest; index.start > floor;) {
       const previous = index.previous === null ? null : await orDamage(this.#use(index.previous));
       if (previous !== null && !(previous instanceof BackupError)) {
         index = previous;

@@ -51,7 +51,8 @@ async function loaded<Loaded extends { readonly kind: 'loaded' }>(
 }
 
 export async function readChunk(source: TierSource, chunk: StoredChunk): Promise<Buffer> {
-  if (chunk.absence !== undefined) throw new BackupError('missing', chunk.absence, 'restore everything else with --salvage');
+  if (chunk.absence !== undefined)
+    throw new BackupError('missing', chunk.absence, 'restore everything else with --salvage');
   return (await loaded(source, () => loadChunk(source, chunk.place, chunk))).contents;
 }
 
@@ -70,7 +71,12 @@ export async function readCheckedChunk(source: TierSource, chunk: StoredChunk): 
   return contents;
 }
 
-export async function readIndexCopy(source: TierSource, place: TierPlace, name: ObjectName, copy: 0 | 1): Promise<RangeIndex> {
+export async function readIndexCopy(
+  source: TierSource,
+  place: TierPlace,
+  name: ObjectName,
+  copy: 0 | 1,
+): Promise<RangeIndex> {
   return (await loaded(source, () => loadIndexCopy(source, place, name, copy))).index;
 }
 

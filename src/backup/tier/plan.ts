@@ -63,12 +63,17 @@ export async function planTierRestore(options: Options, target: TargetCluster, n
   const untilMs = Number(beganUntil ?? survey.lastUploadMs);
   await survey.listAgain();
   if (survey.lastUploadMs > untilMs)
-    warnings.push(`uploads after ${new Date(untilMs).toISOString()} are not restored, because the restore had begun`);
+    warnings.push('the source is still uploading; what it uploaded after the restore began is not restored');
   const { source, partitions } = await readLogs(options, survey, noticed, untilMs);
   const owner = `${TIER_RESTORE_PREFIX}${untilMs}.${tierId}.${await restoreDigest(options, name, partitions)}`;
   refuseExisting(target, owner, [name], false);
   const wantedReplicas = options.replicationFactor ?? source.replicationFactor;
-  const fitted = fitConfigs({ name, internal: false, configs: configsOf(source, target) }, name, wantedReplicas, options);
+  const fitted = fitConfigs(
+    { name, internal: false, configs: configsOf(source, target) },
+    name,
+    wantedReplicas,
+    options,
+  );
   const configs = fitTiering(name, fitted, options.configs, target.settings);
   const replicationFactor = Math.min(wantedReplicas, target.nodes);
   const plan = { owner, survey, source, name, replicationFactor, wantedReplicas, configs, partitions };

@@ -129,7 +129,12 @@ function lossesOf(source: Source, log: TierLog): readonly TierLoss[] {
 }
 
 /** Returns the bytes written. */
-async function write(options: TierRestoreOptions, plan: TierPlan, target: TargetCluster, source: Source): Promise<number> {
+async function write(
+  options: TierRestoreOptions,
+  plan: TierPlan,
+  target: TargetCluster,
+  source: Source,
+): Promise<number> {
   const admin = new ImportAdmin(options.client, plan.owner);
   const checkpoint = (): void => checkInterrupt(options);
   checkpoint();

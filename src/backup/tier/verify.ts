@@ -66,12 +66,16 @@ export async function verifyTiers(options: TierVerifyOptions): Promise<TierVerif
   let done = 0;
   await forEachLimited(reads, CHUNKS_AT_ONCE, async ({ chunk, where, problems }) => {
     const read = await orDamage(readCheckedChunk(options, chunk));
-    if (read instanceof BackupError) problems.add(`${where}, offsets ${chunk.start} to ${chunk.end - 1}: ${read.message}`);
+    if (read instanceof BackupError)
+      problems.add(`${where}, offsets ${chunk.start} to ${chunk.end - 1}: ${read.message}`);
     options.onProgress?.((done += chunk.bytes), total);
   });
   // This throws if the whole store has failed, and not just some objects.
   await tierFolders(options);
-  return { tiers: checks.map(resultOf), problems: damaged.map((key) => `the deletion notice ${key} fails its checksum`) };
+  return {
+    tiers: checks.map(resultOf),
+    problems: damaged.map((key) => `the deletion notice ${key} fails its checksum`),
+  };
 }
 
 function resultOf({ id, topic, isDeleted, chunks, problems, warnings }: Check): VerifiedTier {
@@ -83,7 +87,8 @@ function resultOf({ id, topic, isDeleted, chunks, problems, warnings }: Check): 
 /** A tier that the cluster records is checked even if the store has none of its objects. */
 async function tiersToVerify(options: TierVerifyOptions): Promise<readonly NamedTier[]> {
   const { topic, tierId, recorded = [] } = options;
-  const isChosen = (each: NamedTier): boolean => (topic ?? each.topic) === each.topic && (tierId ?? each.id) === each.id;
+  const isChosen = (each: NamedTier): boolean =>
+    (topic ?? each.topic) === each.topic && (tierId ?? each.id) === each.id;
   const known = recorded.filter(isChosen).map((each) => ({ id: each.id, topic: each.topic }));
   const stored = (await findTiers(options, known.length > 0 ? {} : options)).filter(isChosen);
   return [...new Map([...stored, ...known].map((each) => [each.id, each])).values()];
@@ -97,7 +102,8 @@ async function checkIndexes(options: TierVerifyOptions, tier: NamedTier, noticed
   if (isDeleted) return check;
   if (options.recorded !== undefined && recorded === undefined)
     check.warnings.push(`${name}: the cluster has no topic with tier ${tier.id}`);
-  if (noticed?.retired === true) check.problems.add(`${name}: a notice announces its deletion, but the cluster uses it`);
+  if (noticed?.retired === true)
+    check.problems.add(`${name}: a notice announces its deletion, but the cluster uses it`);
   const survey = await TierSurvey.of(options, tier.id);
   for (const partition of new Set([...survey.partitions, ...(recorded?.partitions.keys() ?? [])])) {
     const log = await readLog(survey, partition, { noticedStart: noticed?.logStarts[partition] ?? 0 });
@@ -151,7 +157,9 @@ async function compare(
 ): Promise<void> {
   if (ranges.length === 0) return;
   if (log.end < tieredEnd)
-    check.problems.add(`${where}: the cluster records uploads up to offset ${tieredEnd}, but a restore would end at ${log.end}`);
+    check.problems.add(
+      `${where}: the cluster records uploads up to offset ${tieredEnd}, but a restore would end at ${log.end}`,
+    );
   // The log start may have advanced since the metadata was read.
   if (log.start > logStart)
     check.warnings.push(`${where}: the cluster's log start was ${logStart}, but a restore would start at ${log.start}`);
@@ -161,8 +169,12 @@ async function compare(
     const chunks = index instanceof BackupError ? [] : storedChunks(index).filter(({ end }) => end > logStart);
     for (const chunk of chunks) check.chunks.set(chunk.key, { chunk, where });
     // Above `from`, another attempt at the same upload may have other chunks.
-    const other = chunks.find(({ key, end }) => end > log.start && end <= (log.newest?.from ?? 0) && !restored.has(key));
+    const other = chunks.find(
+      ({ key, end }) => end > log.start && end <= (log.newest?.from ?? 0) && !restored.has(key),
+    );
     if (other !== undefined)
-      check.problems.add(`${where}: a restore would not use the chunk that the cluster records at offset ${other.start}`);
+      check.problems.add(
+        `${where}: a restore would not use the chunk that the cluster records at offset ${other.start}`,
+      );
   }
 }

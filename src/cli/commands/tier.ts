@@ -21,7 +21,8 @@ interface StoreFlags extends S3Flags {
   readonly tier?: string;
 }
 
-interface RestoreFlags extends StoreFlags, Pick<TierRestoreOptions, 'replicationFactor' | 'undelete' | 'salvage' | 'dryRun'> {
+interface RestoreFlags
+  extends StoreFlags, Pick<TierRestoreOptions, 'replicationFactor' | 'undelete' | 'salvage' | 'dryRun'> {
   readonly as?: string;
   readonly config?: readonly string[];
 }
@@ -38,7 +39,11 @@ async function openSource(flags: StoreFlags, controls: Parameters<typeof openSto
 
 export async function tierList(terminal: Terminal, flags: StoreFlags): Promise<void> {
   const tiers = await listTiers(await openSource(flags, { notice: noticeOn(terminal) }));
-  const items = tiers.map(({ id, lastUploadMs, ...rest }) => ({ tier: id, ...rest, lastUpload: timeOrNull(lastUploadMs) }));
+  const items = tiers.map(({ id, lastUploadMs, ...rest }) => ({
+    tier: id,
+    ...rest,
+    lastUpload: timeOrNull(lastUploadMs),
+  }));
   const rows = items.map(({ topic, tier, partitions, bytes, lastUpload, deleted }) => [
     topic,
     tier,
@@ -96,7 +101,10 @@ export async function tierRestore(context: CliContext, topic: string, flags: Res
     onWarning: (text) => controls.notice(`warning: ${text}`),
     onProgress: bar.update,
   }).finally(bar.clear);
-  const partitions = report.partitions.map(({ lastUploadMs, ...rest }) => ({ ...rest, lastUpload: timeOrNull(lastUploadMs) }));
+  const partitions = report.partitions.map(({ lastUploadMs, ...rest }) => ({
+    ...rest,
+    lastUpload: timeOrNull(lastUploadMs),
+  }));
   const value = { ...report, partitions, notRestored: NOT_RESTORED, dryRun };
   await show(context, { value, items: partitions, table: () => describe(report, dryRun) });
 }

@@ -34,7 +34,9 @@ it('prefers an upload that continued a recorded one to a longer failed attempt',
   const failed = model.upload({ end: 40 });
   model.store.objects.delete(chunkKeyAt(failed, 30));
   const recorded = model.upload({ end: 15 });
-  expect(await logOf(model)).toBe('[0,15) 0-10@1 10-15@1 offsets 15 to 39 are only in an incomplete upload, and are left out');
+  expect(await logOf(model)).toBe(
+    '[0,15) 0-10@1 10-15@1 offsets 15 to 39 are only in an incomplete upload, and are left out',
+  );
   model.upload({ end: 20, after: recorded });
   expect(await logOf(model)).toBe('[0,20) 0-10@1 10-15@1 15-20@1');
 });

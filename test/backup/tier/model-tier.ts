@@ -25,7 +25,15 @@ export interface Uploaded extends RangeIndex {
   readonly digest: string;
 }
 
-const TOPIC = { id: 'id', name: 't', partitions: 1, replicationFactor: 1, retentionMs: -1, retentionBytes: -1, configs: {} };
+const TOPIC = {
+  id: 'id',
+  name: 't',
+  partitions: 1,
+  replicationFactor: 1,
+  retentionMs: -1,
+  retentionBytes: -1,
+  configs: {},
+};
 
 /** One batch, whose values are `<term>.<offset>`. */
 export function batchOf(start: number, end: number, term = 1): Buffer {
@@ -88,7 +96,8 @@ export class ModelTier {
 
   /** Removes the objects that end at or below `offset`, as the controller does. */
   expire(offset: number): void {
-    for (const key of this.store.keys('tier1/')) if (Number(key.split(/[/-]/)[2]) <= offset) this.store.objects.delete(key);
+    for (const key of this.store.keys('tier1/'))
+      if (Number(key.split(/[/-]/)[2]) <= offset) this.store.objects.delete(key);
   }
 
   async source(): Promise<TierSource> {

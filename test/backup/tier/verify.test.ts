@@ -13,7 +13,9 @@ async function verify(model: ModelTier, options: Partial<TierVerifyOptions> = {}
 
 function recorded(...indexes: readonly Uploaded[]): { recorded: RecordedTier[] } {
   const ranges = indexes.map(({ end, digest }) => ({ end, indexDigest: digest }));
-  return { recorded: [{ id: 'tier1', topic: 't', partitions: [{ logStart: 0, tieredEnd: indexes.at(-1).end, ranges }] }] };
+  return {
+    recorded: [{ id: 'tier1', topic: 't', partitions: [{ logStart: 0, tieredEnd: indexes.at(-1).end, ranges }] }],
+  };
 }
 
 it('names each object that is damaged or missing, and writes nothing', async () => {
@@ -65,9 +67,13 @@ it("compares the store with the cluster's metadata", async () => {
   expect(await verify(model, { recorded: [] })).toBe('intact\nt: the cluster has no topic with tier tier1');
   const other = model.upload({ end: 40, after: model.upload({ end: 30, after: first, uploaderTerm: 2 }) });
   expect(await verify(model, recorded(other))).toBe('intact');
-  expect(await verify(model, recorded(second))).toContain('would not use the chunk that the cluster records at offset 10');
+  expect(await verify(model, recorded(second))).toContain(
+    'would not use the chunk that the cluster records at offset 10',
+  );
   for (const key of indexKeys(other, other)) model.store.objects.delete(key);
-  expect(await verify(model, recorded(other))).toContain('records uploads up to offset 40, but a restore would end at 30');
+  expect(await verify(model, recorded(other))).toContain(
+    'records uploads up to offset 40, but a restore would end at 30',
+  );
   model.notice({ retired: true });
   expect(await verify(model)).toBe('deleted');
   expect(await verify(model, recorded(first))).toContain('a notice announces its deletion, but the cluster uses it');

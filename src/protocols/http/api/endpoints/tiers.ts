@@ -26,7 +26,9 @@ const tiers = endpoint({
   requires: onCluster('describe'),
   needs: 'describe on the cluster; it lists the topics with describe',
   returns: Type.Object({
-    tiers: Type.Array(Type.Object({ id: Type.String(), topic: Type.String(), partitions: Type.Array(RecordedPartition) })),
+    tiers: Type.Array(
+      Type.Object({ id: Type.String(), topic: Type.String(), partitions: Type.Array(RecordedPartition) }),
+    ),
   }),
   handle({ node, allows }) {
     const image = node.image();
