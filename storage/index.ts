@@ -61,6 +61,7 @@ export { failureOf, LogClosed, LogFailed, RangeDamaged } from './log/log-failed.
 export * from './log-integrity.ts';
 export { ConcurrencyLimit, forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
 export { eachRow, inSlices, inSlicesIfFew, inSlicesIfLong, mapRows, sortRows } from './in-slices.ts';
+export { firstRecordInBatches } from './log/read/timestamp-search.ts';
 export { finish } from './steps.ts';
 export type { Steps } from './steps.ts';
 export { hold, ReceiveBuffers } from './receive-buffers.ts';

@@ -277,10 +277,10 @@ export interface ReplicaLog extends Removals {
   readonly tailStart: Offset;
   /** While kept, the tail's batches do not expire by age. Its size limits still apply. */
   keepTail(isKept: boolean): void;
-  /** First record with timestamp ≥ `timestamp`, below `end`; null when none. */
-  findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null>;
-  /** The first record with the largest timestamp, below `end`; null when empty. */
-  findMaxTimestamp(end: Offset): Promise<TimestampedOffset | null>;
+  /** First record with timestamp ≥ `timestamp`, from `start` and below `end`; null when none. */
+  findTimestamp(timestamp: number, end: Offset, start?: Offset): Promise<TimestampedOffset | null>;
+  /** The first record with the largest timestamp, from `start` and below `end`; null when empty. */
+  findMaxTimestamp(end: Offset, start?: Offset): Promise<TimestampedOffset | null>;
   /**
    * Where the log could begin by retention, at most `highWatermark`; null when nothing is to go. Persist it as
    * `logStart`; segments below are then deleted.

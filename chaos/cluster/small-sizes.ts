@@ -26,6 +26,7 @@ const SMALLEST = {
   tierChunk: 512,
   tierUpload: 2048,
   tierRange: 8192,
+  tierCache: 8192,
   tierUploadMs: 500,
   tierCheckMs: 1000,
   tierNoticeMs: 6000,

@@ -1,5 +1,5 @@
 /**
- * Divides one memory budget among a node's buffers. The shares add up to 11/16 of it; the rest is for the runtime, metadata,
+ * Divides one memory budget among a node's buffers. The shares add up to 11/16 of it, or 12/16 with a store; the rest is for the runtime, metadata,
  * and freed buffers that the garbage collector has not reclaimed yet. A limit that the operator sets overrides its share.
  */
 import type { Host } from '../platform/ports/index.ts';
@@ -29,11 +29,13 @@ export interface MemoryBudget {
   /** Batches waiting for the disk before the node rejects more. */
   readonly writeBacklog: number;
   readonly compactionKeys: number;
+  /** Downloads of tiered topics. 0 on a node without a store. */
+  readonly tierCache: number;
   /** Growth of the heap between two full garbage collections. */
   readonly heapRoom: number;
 }
 
-export function memoryBudget(config: Pick<NodeConfig, 'settings'>, host: Host): MemoryBudget {
+export function memoryBudget(config: Pick<NodeConfig, 'settings' | 'store'>, host: Host): MemoryBudget {
   const configured = (key: SettingKey): number | null => {
     const setting = config.settings.find((each) => each.key === key);
     return setting === undefined || setting.place === 'default' || setting.value === null
@@ -52,17 +54,18 @@ export function memoryBudget(config: Pick<NodeConfig, 'settings'>, host: Host): 
     tail: configured('tail.max.bytes') ?? share(16, 64),
     writeBacklog: share(8, 256),
     compactionKeys: share(16, 64),
+    tierCache: config.store === undefined ? 0 : share(16, 64),
     heapRoom: share(8, 128),
   };
 }
 
 /** Memory for the state that clients create; see docs/internals/state-memory.md. Undefined if the heap's size is unknown. */
-export function stateBytes(config: Pick<NodeConfig, 'settings'>, host: Host): number | undefined {
+export function stateBytes(config: Pick<NodeConfig, 'settings' | 'store'>, host: Host): number | undefined {
   const oldSpace = host.oldSpaceBytes?.();
   if (oldSpace === undefined) return undefined;
   const { total, ...shares } = memoryBudget(config, host);
   const buffers = Object.values(shares).reduce((sum, bytes) => sum + bytes, 0);
   // Buffers that the operator has sized may add up to more than the budget, since they are rarely all full.
-  const unshared = Math.max(total - buffers, (total * 5) / 16);
+  const unshared = Math.max(total - buffers, (total * 5) / 16 - shares.tierCache);
   return Math.floor(Math.max(STATE_BYTES_MIN, Math.min(unshared, (oldSpace - RUNTIME_BYTES) * STATE_SHARE)));
 }

@@ -41,6 +41,8 @@ export interface Thresholds {
   readonly tierUpload: number;
   /** A range of this size is not extended. */
   readonly tierRange: number;
+  /** Downloads from the store that a node keeps in memory. */
+  readonly tierCache: number;
   /** Milliseconds that a record waits for its upload at most. */
   readonly tierUploadMs: number;
   /** Milliseconds between an upload and its check. */

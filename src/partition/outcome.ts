@@ -7,6 +7,14 @@ import type { BatchRun, FileRegion } from '../../storage/index.ts';
 import type { BatchFit } from '../message/index.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 
+/** It needs the object store, or the tier engine, which cannot answer now. Retriable. */
+export interface TierUnavailable {
+  readonly kind: 'tier-unavailable';
+  readonly reason: string;
+  /** Set while a download is queued or under way; `retrying` after a failed one. */
+  readonly download?: 'running' | 'retrying';
+}
+
 export type PartitionRefusal =
   /** This node does not lead it, or not any more. `leader` as far as known. */
   | { readonly kind: 'not-leader'; readonly leader: NodeId | null }
@@ -39,8 +47,7 @@ export type PartitionRefusal =
   /** The transaction's coordinator does not confirm it; `code` is the wire's, chosen by who asked. */
   | { readonly kind: 'unverified'; readonly code: number; readonly reason: string }
   | { readonly kind: 'storage'; readonly reason: string }
-  /** It needs the object store, or the tier engine, which cannot answer now. Retriable. */
-  | { readonly kind: 'tier-unavailable'; readonly reason: string }
+  | TierUnavailable
   /** It has waited too long for the scheduler. */
   | { readonly kind: 'overloaded'; readonly reason: string }
   | { readonly kind: 'timed-out' };

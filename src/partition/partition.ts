@@ -4,15 +4,17 @@
  *
  * ```
  *  produce ─▶ check batch ─▶ check sequence ─▶ replica.propose ─▶ wait: durable (acks=1) | high watermark (acks=all)
- *  read    ─▶ check term, range ─▶ log.read below the high watermark
+ *  read    ─▶ check term, range ─▶ log.read below the high watermark | the store below the local start
  *  notices of the replica ─▶ producer state, waits, watchers
  * ```
  *
  * Nothing above the high watermark is ever returned by `read`. Once it has `failed`, nothing is served or acknowledged.
  */
-import { endOfTerm, offset as toOffset, present, termBefore } from '../../raft/index.ts';
+import { byteCount, endOfTerm, offset as toOffset, present, termBefore } from '../../raft/index.ts';
 import type { ByteCount, NodeId, Offset, Term } from '../../raft/index.ts';
-import type { BatchRun, CompactionLimits, CompactionNeed } from '../../storage/index.ts';
+import { finish, RangeDamaged } from '../../storage/index.ts';
+import type { BatchRun, CompactionLimits, CompactionNeed, ReadLimit } from '../../storage/index.ts';
+import { tierTermAt } from '../cluster/metadata/index.ts';
 import type { PartitionTier } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
@@ -28,6 +30,7 @@ import type {
   PartitionRead,
   PartitionRefusal,
   ProduceOutcome,
+  TierUnavailable,
 } from './outcome.ts';
 import type { ImportRun } from './writes/imported-batches.ts';
 import { PartitionImport } from './writes/partition-import.ts';
@@ -45,7 +48,9 @@ import { readPastEmpty } from './read-past-empty.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 import type { MarkerOutcome, TransactionMarker } from './transactions/transaction-marker.ts';
 import { firstOffsetOf } from './tier-hooks.ts';
-import type { TierHooks } from './tier-hooks.ts';
+import type { StoreReader, TierHooks, TierRun } from './tier-hooks.ts';
+import { endOfEmptyRun, endOfTieredTerm, findInTiers, findLargestInTiers, NO_ENGINE, prependRun } from './tier-reads.ts';
+import type { Search, Searching } from './tier-reads.ts';
 import { TopicTraffic } from './traffic.ts';
 
 export interface PartitionId {
@@ -108,9 +113,19 @@ export interface ReaderView {
   readonly anyReplica?: boolean;
   /** The reader only passes the bytes to a socket that can send files. */
   readonly takesRegion?: boolean;
+  /** For reads below the local start. Default: a single read that waits for its download. */
+  readonly reader?: StoreReader | undefined;
 }
 
+const SINGLE_READ: StoreReader = { name: '', isSampling: true };
 const NONE_ABORTED: readonly AbortedTransaction[] = [];
+
+type Read = PartitionRead | PartitionRefusal;
+
+/** The log reports its own failure. */
+function orStorageRefusal(search: Promise<Search>): Promise<Search> {
+  return search.catch((error: unknown) => ({ kind: 'storage', reason: String(error) }));
+}
 
 export class Partition {
   readonly id: PartitionId;
@@ -355,7 +370,7 @@ export class Partition {
 
   /**
    * Batches from `from`, below the high watermark (isolation `committed`: below the last stable offset), at most `bytesMax`
-   * bytes (but the first batch whole when `atLeastOne`). `view` is the reader's.
+   * bytes (but the first batch whole when `atLeastOne`). `view` is the reader's. Below the local start it waits for the store.
    */
   read(
     from: number,
@@ -366,7 +381,10 @@ export class Partition {
     const refusal = this.refuseRead(view.term, view.anyReplica);
     if (refusal !== null) return refusal;
     const { log } = this.replica;
-    const { logStart, logEnd } = log;
+    const { logStart: localStart, logEnd } = log;
+    // A follower may have trimmed before its metadata shows the tier, so only the leader knows whether the records are gone.
+    if (from < localStart && this.#leading === null) return this.notServing();
+    const logStart = this.#tier === null ? localStart : firstOffsetOf(this.#tier, localStart);
     const outOfRange = { kind: 'offset-out-of-range', logStart, logEnd } as const;
     if (from < logStart) return outOfRange;
     const highWatermark = this.#highWatermark;
@@ -386,7 +404,10 @@ export class Partition {
     const none = committed ? NONE_ABORTED : null;
     const bounds = { highWatermark, lastStableOffset, logStart };
     const nothing: PartitionRead = { kind: 'read', ...bounds, end, run: null, region: null, aborted: none };
-    if (from >= end || (bytesMax <= 0 && !atLeastOne)) return nothing;
+    if (from >= end) return nothing;
+    const limit = { end, bytesMax, atLeastOne, failsAtHole: true };
+    if (from < localStart) return this.#readStored(from, limit, view, nothing);
+    if (bytesMax <= 0 && !atLeastOne) return nothing;
     // Taken before the read: it goes on seeing what was aborted below `end`, whatever happens to the log meanwhile.
     const { entries } = this.#producers.state.aborted;
     // `abortedIn` needs the position of each batch, which a region lacks.
@@ -398,20 +419,94 @@ export class Partition {
       const aborted = committed ? abortedIn(entries, from, run.positions) : null;
       return { ...nothing, run, aborted };
     };
-    const limit = { end, bytesMax, atLeastOne, failsAtHole: true };
     const found = log.read(toOffset(from), limit);
     const read =
       found instanceof Promise ? found.then((run) => readPastEmpty(log, run, limit)) : readPastEmpty(log, found, limit);
     if (!(read instanceof Promise)) return filled(read);
-    const onRead = (run: BatchRun): PartitionRead | PartitionRefusal => {
+    const onRead = (run: BatchRun): Read | Promise<Read> => {
       const first = run.positions[0]?.base ?? Infinity;
       if (from >= log.logStart || first <= from) return filled(run);
       // What was asked for was removed before it was read: what follows it must not pass for it.
       run.release();
-      return { kind: 'offset-out-of-range', logStart: log.logStart, logEnd: log.logEnd };
+      return this.#readAgain(from, limit, view);
     };
-    // The log reports its own failure; the reader is told that this replica's storage is gone.
-    return read.then(onRead, (error: unknown) => ({ kind: 'storage', reason: String(error) }));
+    return read.then(onRead, (error: unknown) => {
+      if (from < log.logStart) return this.#readAgain(from, limit, view);
+      const isUploaded = this.#leading !== null && from < (this.#tier?.tieredEnd ?? 0);
+      if (isUploaded && error instanceof RangeDamaged) return this.#readStored(from, limit, view, nothing);
+      // The log reports its own failure; the reader is told that this replica's storage is gone.
+      return { kind: 'storage', reason: String(error) };
+    });
+  }
+
+  /** For a read whose terms were checked. */
+  #readAgain(from: number, { bytesMax, atLeastOne }: ReadLimit, view: ReaderView): Read | Promise<Read> {
+    return this.read(from, bytesMax, atLeastOne, { ...view, lastFetchedTerm: null, takesRegion: false }) as Read | Promise<Read>;
+  }
+
+  #readStored(from: number, limit: ReadLimit, view: ReaderView, nothing: PartitionRead): Read | Promise<Read> {
+    const { reader = SINGLE_READ } = view;
+    if (limit.bytesMax <= 0 && !limit.atLeastOne) {
+      if (this.#tier !== null) this.#hooks.tier?.reader?.keep({ partition: this, tier: this.#tier }, from, reader.name);
+      return nothing;
+    }
+    const onRun = (stored: TierRun | PartitionRefusal): Read | Promise<Read> => {
+      if (stored.kind !== 'run') return stored;
+      const { run, aborted } = stored;
+      const next = endOfEmptyRun(run, limit.end);
+      if (next === null) return { ...nothing, run, aborted: nothing.aborted && aborted };
+      // Under another name, because reading on would give up this chunk.
+      const rest = this.#readAgain(next, limit, { ...view, reader: { ...reader, name: `${reader.name}+` } });
+      const joined = (read: Read): Read => (read.kind === 'read' ? prependRun(run, read) : read);
+      return rest instanceof Promise ? rest.then(joined) : joined(rest);
+    };
+    const stored = this.readStore(from, limit, reader);
+    return stored instanceof Promise ? stored.then(onRun) : onRun(stored);
+  }
+
+  /** At the leader: the batches of one chunk, as they were stored. */
+  readStore(from: number, limit: ReadLimit, reader: StoreReader): TierRun | PartitionRefusal | Promise<TierRun | PartitionRefusal> {
+    const engine = this.#hooks.tier?.reader ?? null;
+    const attempt = (): TierRun | PartitionRefusal => {
+      const tier = this.#tier;
+      if (this.#leading === null) return this.notServing();
+      if (tier === null || from < this.firstOffset)
+        return { kind: 'offset-out-of-range', logStart: this.firstOffset, logEnd: this.logEnd };
+      return engine?.read({ partition: this, tier }, { from, limit, reader }) ?? NO_ENGINE;
+    };
+    return engine === null || reader.neverWaits === true ? attempt() : engine.wait(this, attempt);
+  }
+
+  /**
+   * Waits until a read at `from` needs no download, for a reader that is about to take a turn. Null: it may read, though the
+   * read may be refused.
+   */
+  async untilDownloaded(from: number, reader: string): Promise<TierUnavailable | null> {
+    if (from >= this.localStart) return null;
+    const limit = { end: this.#highWatermark, bytesMax: byteCount(0), atLeastOne: false };
+    const stored = await this.readStore(from, limit, { name: reader });
+    return stored.kind === 'tier-unavailable' ? stored : null;
+  }
+
+  /** A download has ended, or its readers should show that they still wait. */
+  wakeReaders(): void {
+    this.#wake();
+  }
+
+  /** The first record below `end` whose timestamp is at least `timestamp`, in either tier. Null: there is none. */
+  findTimestamp(timestamp: number, end: number): Promise<Search> {
+    if (this.#tier === null) return orStorageRefusal(this.replica.log.findTimestamp(timestamp, toOffset(end)));
+    return orStorageRefusal(findInTiers(this.#searching(), timestamp, end));
+  }
+
+  /** The first record with the largest timestamp below `end`, in either tier. Null: there is none. */
+  findMaxTimestamp(end: number): Promise<Search> {
+    if (this.#tier === null) return orStorageRefusal(this.replica.log.findMaxTimestamp(toOffset(end)));
+    return orStorageRefusal(findLargestInTiers(this.#searching(), end));
+  }
+
+  #searching(): Searching {
+    return { partition: this, reader: this.#hooks.tier?.reader ?? null, runSteps: this.#hooks.runSteps ?? finish };
   }
 
   /** Not a follower, nor a leader that was paused and replaced. Who hears that an offset is out of range, or diverged, goes elsewhere. */
@@ -432,15 +527,26 @@ export class Partition {
 
   /** Largest known term ≤ `term`, with the end of its records; null when none is known (wire: OffsetForLeaderEpoch). */
   endOfTerm(term: number): { readonly term: Term; readonly end: Offset } | null {
-    return endOfTerm(this.replica.core, term as Term);
+    const local = endOfTerm(this.replica.core, term as Term);
+    if (this.#tier === null || local === null) return local;
+    const { firstOffset, localStart } = this;
+    const isStored = local.end <= localStart && firstOffset < localStart && localStart <= this.#tier.tieredEnd;
+    if (isStored && term < this.replica.core.log.startTerm) return endOfTieredTerm(this.#tier, term, firstOffset, localStart);
+    return local.end < firstOffset ? { term: local.term, end: firstOffset } : local;
   }
 
   /** Term of the record at `position`, or of the one that will be there; null when it is not known (any more). */
   termAt(position: number): Term | null {
     const { localStart, logEnd } = this;
-    if (position < localStart || position > logEnd) return null;
+    if (position < localStart) return this.#tier === null ? null : (tierTermAt(this.#tier, position) as Term | null);
+    if (position > logEnd) return null;
     if (position === logEnd) return this.#leading?.term ?? null;
     return termBefore(this.replica.core, toOffset(position + 1));
+  }
+
+  /** Term of the record before `end`, which is at most the log end; null when it is not known (any more). */
+  termBefore(end: number): Term | null {
+    return end < this.localStart ? this.termAt(end - 1) : termBefore(this.replica.core, toOffset(end));
   }
 
   /** The end as readers may know it, once a new leader's high watermark has reached the start of its term. */

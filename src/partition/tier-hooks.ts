@@ -6,13 +6,70 @@
  * engine, so a tiered partition refuses with `tier-unavailable` whatever needs an empty slot.
  */
 import type { Offset } from '../../raft/index.ts';
+import type { BatchRun, ReadLimit, TimestampedOffset } from '../../storage/index.ts';
 import type { PartitionTier } from '../cluster/metadata/index.ts';
+import type { TierUnavailable } from './outcome.ts';
+import type { Partition } from './partition.ts';
+import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 
 export interface TierHooks {
   reader: TierReader | null;
 }
 
-export type TierReader = object;
+/** A partition, and its tier when the call began. */
+export interface TierSource {
+  readonly partition: Partition;
+  readonly tier: PartitionTier;
+}
+
+/** Who reads from the store. The cache is shared fairly between names. */
+export interface StoreReader {
+  readonly name: string;
+  /** It is unlikely to read on, so the chunk is not kept for it. */
+  readonly isSampling?: boolean;
+  /**
+   * It is refused with `tier-unavailable` instead of waiting for a download, and the partition's watchers are called when it
+   * should ask again. A reader that holds a turn or memory must set this.
+   */
+  readonly neverWaits?: boolean;
+}
+
+export interface TierRead {
+  readonly from: number;
+  readonly limit: ReadLimit;
+  readonly reader: StoreReader;
+}
+
+export interface TierRun {
+  readonly kind: 'run';
+  /** From one chunk. */
+  readonly run: BatchRun;
+  /** Those that overlap the run, ascending by first offset. */
+  readonly aborted: readonly AbortedTransaction[];
+}
+
+/** For timestamps from `timestamp` on, at the offsets from `start` to below `end`. */
+export interface TierSearch {
+  readonly timestamp: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface TierReader {
+  /** Never waits. It starts the download, and calls `wakeReaders` when it should be asked again. */
+  read(source: TierSource, request: TierRead): TierRun | TierUnavailable;
+  /** The reader is still at `from`, but has no room for records now. */
+  keep(source: TierSource, from: number, reader: string): void;
+  /** Repeats `attempt` for a few seconds at most, while it waits for a download. */
+  wait<Result>(partition: Partition, attempt: () => Result | TierUnavailable): Promise<Result | TierUnavailable>;
+  /** The first result of `inBatches`, which is called for each chunk that may match. */
+  findTimestamp(
+    source: TierSource,
+    search: TierSearch,
+    inBatches: (batches: Buffer) => Promise<TimestampedOffset | null>,
+  ): Promise<TimestampedOffset | TierUnavailable | null>;
+  largestTimestamp(source: TierSource, search: TierSearch): Promise<number | TierUnavailable | null>;
+}
 
 /** A topic may have lost records to retention before it was tiered, so an empty tier says nothing about the disk. */
 export function firstOffsetOf({ logStart, tieredEnd }: PartitionTier, localStart: Offset): Offset {

@@ -336,16 +336,16 @@ export class DiskLog implements ReplicaLog, HostedLog {
     );
   }
 
-  findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null> {
-    if (!this.isChecked) return this.check().then(() => this.findTimestamp(timestamp, end));
+  findTimestamp(timestamp: number, end: Offset, start?: Offset): Promise<TimestampedOffset | null> {
+    if (!this.isChecked) return this.check().then(() => this.findTimestamp(timestamp, end, start));
     const failed = this.health.offlineError();
-    return failed === null ? this.#reader.findTimestamp(timestamp, end) : Promise.reject(failed);
+    return failed === null ? this.#reader.findTimestamp(timestamp, end, start) : Promise.reject(failed);
   }
 
-  findMaxTimestamp(end: Offset): Promise<TimestampedOffset | null> {
-    if (!this.isChecked) return this.check().then(() => this.findMaxTimestamp(end));
+  findMaxTimestamp(end: Offset, start?: Offset): Promise<TimestampedOffset | null> {
+    if (!this.isChecked) return this.check().then(() => this.findMaxTimestamp(end, start));
     const failed = this.health.offlineError();
-    return failed === null ? this.#reader.findLargest(end) : Promise.reject(failed);
+    return failed === null ? this.#reader.findLargest(end, start) : Promise.reject(failed);
   }
 
   retentionTarget(wallNow: number, highWatermark: Offset): Offset | null {

@@ -169,7 +169,9 @@ export class PartitionCopy {
     const first = nextBatch(records, 0);
     if (this.#lastBatch !== null) {
       if (first.kind === 'partial' && response.highWatermark < this.#next) return { kind: 'check-range' };
-      if (first.kind === 'partial' && !isExhaustive) return CONTINUE;
+      // A tiered source sends no records while it downloads them. Only compaction leaves none below its stable end.
+      const isDownloading = asked.offset < response.lastStableOffset && !this.partition.settings.log.compact;
+      if (first.kind === 'partial' && (!isExhaustive || isDownloading)) return CONTINUE;
       const isComparable = first.kind === 'batch' && first.magic === BATCH_MAGIC && first.size >= BATCH_HEADER_SIZE;
       if (isComparable && batchesDiffer(this.#lastBatch, records.subarray(0, first.size)))
         return this.#diverged(`at offset ${asked.offset}`);

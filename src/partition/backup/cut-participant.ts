@@ -12,6 +12,7 @@ import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
+import { bytesOnlyInStore } from '../tier-reads.ts';
 
 /** No caller stops commits for longer, apart from `leaseAllowance`. */
 export const LEASE_MS_MAX = 5000;
@@ -156,5 +157,5 @@ function describe(partition: Partition, end: Offset): LedPartition {
   const { core, term, log } = replica;
   const voters = core.config.policy === 'quorum' ? (votersOf(core) ?? []).map(({ node }) => node) : [];
   const lastTerm = termBefore(core, end) ?? 0;
-  return [id.topicId, id.index, term, firstOffset, end, lastTerm, isCompacted(partition), log.sizeBytes, voters];
+  return [id.topicId, id.index, term, firstOffset, end, lastTerm, isCompacted(partition), log.sizeBytes + bytesOnlyInStore(partition), voters];
 }

@@ -11,7 +11,7 @@ import { CutParticipant } from './cut-participant.ts';
 import type { ParticipantOptions } from './cut-participant.ts';
 import { Holds } from './holds.ts';
 import type { NeededTopic } from './holds.ts';
-import { readCut } from './read-cut.ts';
+import { elsewhere, readCut, readerOf } from './read-cut.ts';
 import type { CutRead, CutReadResult } from './read-cut.ts';
 import { takeCut } from './take-cut.ts';
 import type { ClusterCut, NoCut } from './take-cut.ts';
@@ -73,6 +73,13 @@ export class NodeBackups {
       readImage,
       skipUnavailable,
     });
+  }
+
+  /** Call it before `read` and outside its turn: `read` does not wait for the store. Null: it may read. */
+  async untilDownloaded(request: CutRead): Promise<CutReadResult | null> {
+    const { image, hosting } = this.#options;
+    const refusal = await hosting.use(request.topicId, request.index)?.untilDownloaded(request.from, readerOf(request));
+    return refusal === undefined || refusal === null ? null : elsewhere(request, image(), refusal.reason);
   }
 
   read(request: CutRead): Promise<CutReadResult> {

@@ -2,9 +2,9 @@
  * Reads stored batches below a cut, from any replica.
  *
  * Two logs with the same term before an offset are equal below it. A replica that has the cut's last term before the cut's
- * end therefore has the cut's records, whatever its role and its own high watermark.
+ * end therefore has the cut's records, whatever its role and its own high watermark. Only the leader reads the store.
  */
-import { byteCount, offset, termBefore } from '../../../raft/index.ts';
+import { byteCount, offset } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { RangeDamaged } from '../../../storage/index.ts';
 import type { BatchRun } from '../../../storage/index.ts';
@@ -47,6 +47,12 @@ export async function readCut(
   const refusal = refusalOf(request, image(), partition);
   if (refusal !== null || partition === null) return refusal ?? elsewhere(request, image());
   const limit = { end: offset(end), bytesMax: byteCount(bytesMax), atLeastOne: true, failsAtHole: true };
+  const readStore = async (): Promise<CutReadResult> => {
+    const stored = await partition.readStore(from, limit, { name: readerOf(request), neverWaits: true });
+    if (stored.kind !== 'run') return elsewhere(request, image(), 'reason' in stored ? stored.reason : undefined);
+    return { kind: 'read', run: stored.run, next: stored.run.positions.at(-1)?.end ?? end };
+  };
+  if (from < partition.localStart) return readStore();
   const [read] = await Promise.allSettled([partition.replica.log.read(offset(from), limit)]);
   if (read.status === 'rejected' && read.reason instanceof RangeDamaged)
     return elsewhere(request, image(), describeHole(partition, read.reason));
@@ -55,12 +61,14 @@ export async function readCut(
   const run = read.value;
   // The log may have been truncated, trimmed or compacted during the read.
   const later = hosted() === partition ? refusalOf(request, image(), partition) : elsewhere(request, image());
-  if (later === null) return { kind: 'read', run, next: run.positions.at(-1)?.end ?? end };
+  if (later === null && from >= partition.localStart) return { kind: 'read', run, next: run.positions.at(-1)?.end ?? end };
   run.release();
-  return later;
+  return later ?? readStore();
 }
 
-function elsewhere({ topicId, index }: CutRead, image: MetadataImage, reason?: string): CutReadRefusal {
+export const readerOf = ({ backupId }: CutRead): string => `backup ${backupId}`;
+
+export function elsewhere({ topicId, index }: CutRead, image: MetadataImage, reason?: string): CutReadRefusal {
   const leader = image.topicsById.get(topicId)?.partitions[index]?.leader ?? null;
   return { kind: 'elsewhere', leader, ...(reason !== undefined && { reason }) };
 }
@@ -89,7 +97,7 @@ function lossOf(request: CutRead, image: MetadataImage, partition: Partition): s
   const cause = unheld ?? 'a replica had not learned of the backup';
   if (from < firstOffset)
     return `offsets ${from} to ${firstOffset - 1} were removed before they were copied, because ${cause}`;
-  if (end > logEnd || termBefore(replica.core, offset(end)) !== lastTerm)
+  if (end > logEnd || partition.termBefore(end) !== lastTerm)
     return `the log lost committed records below offset ${end} in an unclean election`;
   // A replica that was rebuilt from a compacted leader does not know how far that was compacted.
   const mayBeRebuilt = unheld !== null && replica.term !== term && isCompacted(partition);

@@ -26,7 +26,7 @@ export { Attachment, REQUEST_TIMEOUT_MS, timedOut } from './relay/router.ts';
 export { clientTopic, findTopic, wrongMode } from './topics.ts';
 export { RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
 export { errorOfRefusal } from './leader-publish.ts';
-export { PageRemainders, readPage, readPageInTurn, readStoredPage, VIEW } from './pages.ts';
+export { DOWNLOADING, errorOfRead, PageRemainders, readPageInTurn, readStoredPage, VIEW } from './pages.ts';
 export type { Page, StoredPage } from './pages.ts';
 export type { LeaderMethod, Router } from './relay/router.ts';
 export { UserBytes, WITH_RESERVE } from './user-bytes.ts';

@@ -9,13 +9,13 @@ import type { LogRecord } from '../../../storage/batch/index.ts';
 import { decompressedBytesMax } from '../../../storage/compression/index.ts';
 import { openBatches } from '../../client/index.ts';
 import type { AbortedFrom } from '../../client/index.ts';
-import type { Partition } from '../../partition/index.ts';
+import type { DivergedRead, Partition, PartitionRefusal, StoreReader } from '../../partition/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
 import { payloadBytes } from '../engine/message/index.ts';
 import { LEADERSHIP_LOST } from './leader-calls.ts';
 import { ok, queueError } from './result.ts';
-import type { Result } from './result.ts';
+import type { QueueError, Result } from './result.ts';
 
 const PAGE_BYTES = 256 << 10;
 /** Heap that a decoded record takes besides its bytes. */
@@ -45,11 +45,20 @@ export interface StoredPage {
   readonly next: number;
 }
 
+/** The records are on their way from the store. The partition's watchers are called when it is time to ask again. */
+export const DOWNLOADING = queueError('unavailable', 'the records are being downloaded from the store');
+
+/** Always retriable. The log reports its own failure, and another replica takes over. */
+export function errorOfRead(refusal: PartitionRefusal | DivergedRead): QueueError {
+  if (refusal.kind === 'tier-unavailable' && refusal.download === 'running') return DOWNLOADING;
+  return 'reason' in refusal ? queueError('unavailable', `the leader cannot read its log: ${refusal.reason}`) : LEADERSHIP_LOST;
+}
+
 /** Null if `from` is outside the log. */
-export async function readStoredPage(partition: Partition, from: number): Promise<Result<StoredPage | null>> {
-  const read = await partition.read(from, byteCount(PAGE_BYTES), true, VIEW);
+export async function readStoredPage(partition: Partition, from: number, reader?: StoreReader): Promise<Result<StoredPage | null>> {
+  const read = await partition.read(from, byteCount(PAGE_BYTES), true, { ...VIEW, reader });
   if (read.kind === 'offset-out-of-range') return ok(null);
-  if (read.kind !== 'read') return LEADERSHIP_LOST;
+  if (read.kind !== 'read') return errorOfRead(read);
   const { run, aborted } = read;
   const [batches, next] = [Buffer.concat(run?.buffers ?? []), run?.positions.at(-1)?.end ?? from];
   run?.release();
@@ -60,8 +69,8 @@ export async function readStoredPage(partition: Partition, from: number): Promis
  * Null if `from` is outside the log.
  * @param wanted records are not decoded unless the page may contain these bytes
  */
-export async function readPage(partition: Partition, from: number, wanted?: Buffer): Promise<Result<Page | null>> {
-  const stored = await readStoredPage(partition, from);
+async function readPage(partition: Partition, from: number, reader: StoreReader, wanted?: Buffer): Promise<Result<Page | null>> {
+  const stored = await readStoredPage(partition, from, reader);
   if (stored.kind === 'error') return stored;
   if (stored.value === null) return ok(null);
   const { batches: bytes, aborted, next } = stored.value;
@@ -78,15 +87,18 @@ export async function readPage(partition: Partition, from: number, wanted?: Buff
   return ok({ records, next: position, bytes: Math.max(bytes.length, decoded) });
 }
 
-/** {@link readPage} within the node's delivery memory. */
-export function readPageInTurn(
+/** {@link readPage} within the node's delivery memory. It waits for the store before it takes its turn. */
+export async function readPageInTurn(
   memory: QueueEngine['memory'],
   partition: Partition,
   from: number,
+  reader: string,
   wanted?: Buffer,
 ): Promise<Result<Page | null>> {
+  const refusal = from < partition.localStart ? await partition.untilDownloaded(from, reader) : null;
+  if (refusal !== null) return errorOfRead(refusal);
   return memory.readLog(
-    () => readPage(partition, from, wanted),
+    () => readPage(partition, from, { name: reader, neverWaits: true }, wanted),
     (page) => (page.kind === 'ok' ? (page.value?.bytes ?? 0) : 0),
   );
 }

@@ -20,16 +20,19 @@ export interface LogWindow {
   readonly batches: readonly DataBatch[];
 }
 
-/** Null if the partition cannot be read here any more. */
+/** Null if the partition cannot be read here any more. The window is empty until its records are downloaded from the store. */
 export async function readWindow(
   partition: Partition,
   from: number,
   bytesMax: number,
   readCommitted: boolean,
+  groupId: string,
 ): Promise<LogWindow | null> {
-  const view = { term: null, lastFetchedTerm: null, isolation: readCommitted ? 'committed' : 'uncommitted' } as const;
+  const reader = { name: `share group ${groupId}`, neverWaits: true };
+  const view = { term: null, lastFetchedTerm: null, isolation: readCommitted ? 'committed' : 'uncommitted', reader } as const;
   const read = await partition.read(from, byteCount(bytesMax), true, view);
   if (read.kind === 'offset-out-of-range' && from < read.logStart) return { from, end: read.logStart, batches: [] };
+  if (read.kind === 'tier-unavailable') return { from, end: from, batches: [] };
   if (read.kind !== 'read') return null;
   return { from, end: read.run?.positions.at(-1)?.end ?? Math.max(from, read.end), batches: dataBatches(read) };
 }

@@ -28,6 +28,7 @@ export type SkippedRecords = Record<'rejected' | 'attempts' | 'retention', numbe
 
 export interface PlainSubscriptionOptions {
   readonly partition: Partition;
+  readonly groupId: string;
   readonly term: number;
   readonly clock: Clock;
   readonly memory: QueueEngine['memory'];
@@ -115,7 +116,7 @@ export class PlainSubscription {
   }
 
   async #acquire(member: Member, limits: AcquireLimits): Promise<Acquisition | ShareError> {
-    const { partition, config, memory } = this.#options;
+    const { partition, groupId, config, memory } = this.#options;
     for (;;) {
       const from = this.#nextOffset();
       if (this.#closed) return NOT_LEADER;
@@ -123,7 +124,7 @@ export class PlainSubscription {
       const expected = Math.min(limits.recordsMax, config().locksMax) * this.#recordBytes;
       const bytesMax = Math.min(limits.bytesMax, READ_BYTES_MIN + expected);
       const window = await memory.readLog(
-        (share) => readWindow(partition, from, Math.min(bytesMax, share), config().readCommitted),
+        (share) => readWindow(partition, from, Math.min(bytesMax, share), config().readCommitted, groupId),
         (read) => read?.batches.reduce((sum, { bytes }) => sum + bytes.length, 0) ?? 0,
       );
       if (window === null) return NOT_LEADER;

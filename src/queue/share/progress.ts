@@ -4,18 +4,16 @@
  * The progress lives in another topic, so truncating the data does not truncate it. After an unclean election, new records reuse
  * offsets that it calls finished. It therefore names the terms of the data, and a leader truncates it where its own log diverges.
  */
-import { offset as toOffset, termBefore } from '../../../raft/index.ts';
 import type { ShareConfig } from '../../cluster/metadata/index.ts';
 import type { ShareProgress } from '../../kafka-wire/index.ts';
-import type { Partition } from '../../partition/index.ts';
+import type { Partition, PartitionRefusal } from '../../partition/index.ts';
 
 /** If a log shares none of these terms, the group starts again at the log start. */
 const TERMS_KEPT = 8;
 
 /** The newest terms of the records below `end`, newest first. */
 export function termsBelow(partition: Partition, end: number): ShareProgress['terms'] {
-  const below = toOffset(Math.max(end, partition.firstOffset));
-  const terms = [{ term: termBefore(partition.replica.core, below) ?? 0, end }];
+  const terms = [{ term: partition.termBefore(Math.max(end, partition.firstOffset)) ?? 0, end }];
   for (let last = terms[0]; last !== undefined && last.term > 0 && terms.length < TERMS_KEPT; last = terms.at(-1)) {
     const earlier = partition.endOfTerm(last.term - 1);
     if (earlier === null || earlier.end <= partition.firstOffset) break;
@@ -47,16 +45,15 @@ function sharedEnd({ end, terms }: ShareProgress, log: Pick<Partition, 'endOfTer
   return 0;
 }
 
-/** The offset at which a group without state starts. Rejects if the log cannot be read. */
+/** The offset at which a group without state starts. */
 export async function resetOffset(
   partition: Partition,
   reset: ShareConfig['offsetReset'],
   wallNow: number,
-): Promise<number> {
+): Promise<number | PartitionRefusal> {
   const { highWatermark, firstOffset } = partition;
   if (reset === 'earliest') return firstOffset;
   if (reset === 'latest') return highWatermark;
-  return (
-    (await partition.replica.log.findTimestamp(Math.max(0, wallNow - reset), highWatermark))?.offset ?? highWatermark
-  );
+  const found = await partition.findTimestamp(Math.max(0, wallNow - reset), highWatermark);
+  return found !== null && 'kind' in found ? found : (found?.offset ?? highWatermark);
 }

@@ -109,6 +109,7 @@ export class SharePartitions {
     const { incarnation } = claim;
     const subscription = new PlainSubscription({
       partition,
+      groupId,
       term,
       clock,
       memory: this.#options.engine.memory,
@@ -173,13 +174,12 @@ export class SharePartitions {
   async #startOf(partition: Partition, groupId: string, { end }: ShareProgress): Promise<number | null> {
     const { clock, image, sink } = this.#options;
     if (end >= 0) return end;
-    try {
-      return await resetOffset(partition, shareConfig(image(), groupId).offsetReset, clock.wallNow());
-    } catch (error) {
-      const { topic, index } = partition.id;
-      sink.log('warn', 'cannot find the start offset of a share group', { topic, index, reason: String(error) });
-      return null;
-    }
+    const start = await resetOffset(partition, shareConfig(image(), groupId).offsetReset, clock.wallNow());
+    if (typeof start === 'number') return start;
+    const { topic, index } = partition.id;
+    const reason = 'reason' in start ? start.reason : start.kind;
+    sink.log('warn', 'cannot find the start offset of a share group', { topic, index, reason });
+    return null;
   }
 
   #modeOf(partition: Partition): QueueMode | null {

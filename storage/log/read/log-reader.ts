@@ -131,17 +131,17 @@ export class LogReader {
   }
 
   /** See {@link findTimestamp}; below `end`. */
-  findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null> {
-    return this.steadily(() => findTimestamp(this.#set, this.#tail, timestamp, this.#bounds(end), this.#budget));
+  findTimestamp(timestamp: number, end: Offset, start = 0): Promise<TimestampedOffset | null> {
+    return this.steadily(() => findTimestamp(this.#set, this.#tail, timestamp, this.#bounds(start, end), this.#budget));
   }
 
   /** See {@link findLargest}; below `end`. */
-  findLargest(end: Offset): Promise<TimestampedOffset | null> {
-    return this.steadily(() => findLargest(this.#set, this.#tail, this.#bounds(end), this.#budget));
+  findLargest(end: Offset, start = 0): Promise<TimestampedOffset | null> {
+    return this.steadily(() => findLargest(this.#set, this.#tail, this.#bounds(start, end), this.#budget));
   }
 
-  #bounds(end: Offset): { readonly start: Offset; readonly end: Offset } {
-    return { start: this.#view.logStart, end: offset(Math.min(end, this.#view.logEnd)) };
+  #bounds(start: number, end: Offset): { readonly start: Offset; readonly end: Offset } {
+    return { start: offset(Math.max(start, this.#view.logStart)), end: offset(Math.min(end, this.#view.logEnd)) };
   }
 
   /** Repeats `search`, which reads segments, until no cut came between; its errors are the log's. */

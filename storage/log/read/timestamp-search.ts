@@ -16,6 +16,7 @@ import { seekTime, walkFromOffset } from '../../segment/segment-seek.ts';
 import type { SegmentSet } from '../../segment/segment-set.ts';
 import type { BatchVisitor } from '../../segment/segment-walk.ts';
 import type { Segment } from '../../segment/segment.ts';
+import type { Steps } from '../../steps.ts';
 import type { WorkBudget } from '../../work-budget.ts';
 import type { Tail } from './tail.ts';
 
@@ -112,6 +113,22 @@ async function findInSegment(
   };
   await walkFromOffset(set.ports, segment, from, segment.bytes, indexIntervalBytes, visit, set);
   return found;
+}
+
+/** Like {@link findTimestamp}, in whole batches that were checked before. */
+export function* firstRecordInBatches(
+  batches: Buffer,
+  timestamp: number,
+  { start, end }: { readonly start: number; readonly end: number },
+): Steps<TimestampedOffset | null> {
+  const bounds = { start: offset(start), end: offset(end) };
+  for (let at = 0; at < batches.length; ) {
+    const header = readBatchHeader(batches, at);
+    const found = mayHold(header, timestamp, bounds) ? yield* firstRecordFrom(batches, at, header, timestamp, start) : null;
+    if (found !== null) return found;
+    at += header.bytes;
+  }
+  return null;
 }
 
 function mayHold(header: BatchHeader, timestamp: number, bounds: Bounds): boolean {

@@ -64,6 +64,8 @@ export function backupHandlers(backups: NodeBackups, values: NodeValues): readon
           failed('INVALID_REQUEST', `cannot read ${request.bytesMax} bytes from offset ${from} to ${end}`),
         );
       const bytesMax = Math.min(request.bytesMax, BACKUP_READ_BYTES_MAX);
+      const waited = await backups.untilDownloaded(request);
+      if (waited !== null) return readResponse(waited);
       const read = (): Promise<CutReadResult> => backups.read({ ...request, bytesMax });
       const result = await (inTurn?.(bytesMax, read) ?? read());
       return result.kind === 'error' ? { kind: 'close', reason: 'the connection has closed' } : readResponse(result);

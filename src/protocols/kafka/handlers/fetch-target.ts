@@ -3,7 +3,7 @@
  */
 import type { Offset } from '../../../../raft/index.ts';
 import type { BatchRun } from '../../../../storage/index.ts';
-import type { Partition } from '../../../partition/index.ts';
+import type { Partition, TierUnavailable } from '../../../partition/index.ts';
 import type { FetchResponse } from '../../../kafka-wire/index.ts';
 
 /** One partition as a client wants it. */
@@ -33,6 +33,8 @@ export interface FetchOutcome {
   readonly urgent: boolean;
   /** What was read; null: nothing was. */
   readonly seen: SeenPartition | null;
+  /** Set if the records are in the store, and were not downloaded yet. */
+  readonly awaited?: TierUnavailable;
   /** Holds the response's records. */
   readonly run?: BatchRun | null;
 }

@@ -10,10 +10,12 @@
  *
  * KIP-74: each read is bounded by the partition's and the request's limit, but the first partition that has anything
  * gives its first batch whatever its size.
+ *
+ * A round never waits for the store. A partition whose records are being downloaded gives none, and is news when they arrive.
  */
 import { Scheduler } from '../../../../storage/index.ts';
 import { byteCount, millis } from '../../../../raft/index.ts';
-import type { DivergedRead, Partition, PartitionRead, PartitionRefusal } from '../../../partition/index.ts';
+import type { DivergedRead, Partition, PartitionRead, PartitionRefusal, StoreReader, TierUnavailable } from '../../../partition/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
@@ -70,6 +72,7 @@ interface Fetching {
   readonly rack: string | null;
   /** Records of all answers, to whomever, that are being gathered: no socket's queue counts them yet. */
   readonly gathered: { bytes: number };
+  readonly reader: StoreReader;
 }
 
 /** Partitions that a fetch reads before it asks the work budget. */
@@ -77,6 +80,10 @@ const UNBUDGETED_TARGETS = 256;
 
 /** A round that reads from disk reserves this much response memory. What it has read counts as `gathered`. */
 const DISK_READ_BYTES = 1 << 20;
+/** A fetch that has nothing but downloads waits at least this long, as in Kafka. */
+const DOWNLOAD_WAIT_MS = 500;
+/** A fetch without a session that waits no longer is taken for a tool that looks at a few records. */
+const SAMPLING_WAIT_MS = 100;
 /** The round must be repeated when it is its turn to read from disk. */
 const NEEDS_TURN = { kind: 'needs-turn' } as const;
 
@@ -84,6 +91,7 @@ const NEEDS_TURN = { kind: 'needs-turn' } as const;
 interface TooLittle {
   readonly kind: 'too-little';
   readonly seen: readonly SeenPartition[];
+  readonly deadline: number;
 }
 
 function failedResponse(target: FetchTarget, code: number, leader: CurrentLeader | null): FetchOutcome {
@@ -121,6 +129,36 @@ function lookUp(fetching: Fetching, target: FetchTarget): HostedPartition | Fetc
   return { ...found, hosted };
 }
 
+/** Kafka knows KAFKA_STORAGE_ERROR in Fetch from v6 on; older clients are told to look for another leader. */
+function storageErrorCode({ version }: Fetching): number {
+  return errorCode(version <= 5 ? 'NOT_LEADER_OR_FOLLOWER' : 'KAFKA_STORAGE_ERROR');
+}
+
+function withoutRecords(target: FetchTarget, partition: Partition): FetchedPartition {
+  return {
+    partitionIndex: target.index,
+    errorCode: 0,
+    highWatermark: partition.highWatermark,
+    lastStableOffset: partition.lastStableOffset() ?? -1,
+    logStartOffset: partition.firstOffset,
+    abortedTransactions: null,
+    records: [],
+  };
+}
+
+function awaitedOutcome(target: FetchTarget, seen: SeenPartition, awaited: TierUnavailable): FetchOutcome {
+  return { target, response: withoutRecords(target, seen.partition), bytes: 0, urgent: false, seen, awaited };
+}
+
+/**
+ * Reports a failed store only to a fetch that can read nothing else. Most clients back off after an error in any partition,
+ * which would delay their local reads.
+ */
+function withStoreErrors(fetching: Fetching, outcomes: readonly FetchOutcome[]): readonly FetchOutcome[] {
+  if (outcomes.some(({ awaited }) => awaited === undefined || awaited.download === 'running')) return outcomes;
+  return outcomes.map(({ target }) => failedResponse(target, storageErrorCode(fetching), null));
+}
+
 function outcomeOf(
   fetching: Fetching,
   target: FetchTarget,
@@ -129,9 +167,8 @@ function outcomeOf(
   seen: SeenPartition,
 ): FetchOutcome {
   if (read.kind !== 'read' && read.kind !== 'diverged') {
-    // Kafka knows KAFKA_STORAGE_ERROR in Fetch from v6 on; older clients are told to look for another leader.
-    const code =
-      read.kind === 'storage' && fetching.version <= 5 ? errorCode('NOT_LEADER_OR_FOLLOWER') : refusalCode(read);
+    if (read.kind === 'tier-unavailable') return awaitedOutcome(target, seen, read);
+    const code = read.kind === 'storage' ? storageErrorCode(fetching) : refusalCode(read);
     const leads = read.kind === 'not-leader' || read.kind === 'stale-term';
     return failedResponse(target, code, leads ? currentLeader(found.record) : null);
   }
@@ -156,12 +193,12 @@ function outcomeOf(
 
 /**
  * One round: reads all targets in order, but for those of which it is known that nothing is there. What lies in memory is
- * read at once, work budget permitting. Answers when there is enough, or `deadline` is over.
+ * read at once, work budget permitting. Answers when there is enough, or the wait that `began` is over.
  */
 async function readAll(
   fetching: Fetching,
   session: OpenSession | null,
-  deadline: number,
+  began: number,
   mayUseDisk: boolean,
 ): Promise<Result | TooLittle | typeof NEEDS_TURN> {
   const { isolationLevel } = fetching.request;
@@ -170,6 +207,7 @@ async function readAll(
   let some = false;
   /** More is there than was read, for want of memory or because a read from disk has an end: no news would tell of it. */
   let isMore = false;
+  let awaitsStore = false;
   const budget = Scheduler.of(fetching.broker.clock).current;
   const mustYield = (): boolean => outcomes.length >= UNBUDGETED_TARGETS && budget.exhausted();
   for (const target of fetching.targets) {
@@ -214,16 +252,18 @@ async function readAll(
     left -= outcome.bytes;
     fetching.gathered.bytes += outcome.bytes;
     outcomes.push(outcome);
+    awaitsStore ||= read.kind === 'tier-unavailable';
     if (read.kind !== 'read') continue;
     isMore ||= (read.run?.positions.at(-1)?.end ?? target.fetchOffset + (read.region?.records ?? 0)) < read.end;
     if (read.run === null && target.fetchOffset >= read.end) target.idle = new IdleRead(seen, outcome, isolationLevel);
   }
   const bytes = fetching.bytesMax - left;
-  const enough = bytes >= Math.min(fetching.request.minBytes, fetching.bytesMax) || (some && isMore);
+  const enough = awaitsStore ? some : bytes >= Math.min(fetching.request.minBytes, fetching.bytesMax) || (some && isMore);
+  const deadline = began + Math.max(awaitsStore ? DOWNLOAD_WAIT_MS : 0, fetching.request.maxWaitMs);
   fetching.gathered.bytes -= bytes;
   const isOver = outcomes.length === 0 || fetching.broker.clock.now() >= deadline;
-  if (enough || isOver || outcomes.some(({ urgent }) => urgent)) return answer(fetching, session, outcomes);
-  return { kind: 'too-little', seen: outcomes.flatMap(({ seen }) => seen ?? []) };
+  if (enough || isOver || outcomes.some(({ urgent }) => urgent)) return answer(fetching, session, awaitsStore ? withStoreErrors(fetching, outcomes) : outcomes);
+  return { kind: 'too-little', seen: outcomes.flatMap(({ seen }) => seen ?? []), deadline };
 }
 
 /** The answer that sends a consumer to a replica in its rack; null: this node serves it, or refuses. */
@@ -235,24 +275,18 @@ function redirected(
 ): FetchOutcome | null {
   const { hosted } = found;
   if (hosted.leading === null || hosted.refuseRead(target.term) !== null) return null;
-  if (target.fetchOffset < hosted.firstOffset || target.fetchOffset > hosted.highWatermark) return null;
+  if (target.fetchOffset < Math.max(hosted.localStart, hosted.firstOffset) || target.fetchOffset > hosted.highWatermark) return null;
   const preferredReadReplica = preferredReplica(fetching.broker, found, rack);
   if (preferredReadReplica === null) return null;
-  const response = {
-    partitionIndex: target.index,
-    errorCode: 0,
-    highWatermark: hosted.highWatermark,
-    lastStableOffset: hosted.lastStableOffset() ?? -1,
-    logStartOffset: hosted.firstOffset,
-    abortedTransactions: null,
-    preferredReadReplica,
-    records: [],
-  };
+  // A follower may have trimmed further, under an earlier leader. It would send the consumer back.
+  const follower = hosted.replica.status().peers.find(({ peer }) => peer === preferredReadReplica);
+  if (target.fetchOffset < (follower?.logStart ?? 0)) return null;
+  const response = { ...withoutRecords(target, hosted), preferredReadReplica };
   return { target, response, bytes: 0, urgent: true, seen: null };
 }
 
 function readOne(
-  { version, request, takesRegion }: Fetching,
+  { version, request, takesRegion, reader }: Fetching,
   partition: Partition,
   target: FetchTarget,
   bytesMax: ReturnType<typeof byteCount>,
@@ -266,6 +300,7 @@ function readOne(
     isolation,
     anyReplica: version >= ANY_REPLICA_SINCE && request.rackId !== '',
     takesRegion,
+    reader,
   };
   partition.queueHooks?.onDirectUse();
   return partition.read(target.fetchOffset, bytesMax, atLeastOne, view);
@@ -350,16 +385,16 @@ async function fetchUntilEnough(
 ): Promise<Result> {
   const { clock } = fetching.broker;
   const { inTurn } = context;
-  const deadline = clock.now() + Math.max(0, fetching.request.maxWaitMs);
+  const began = clock.now();
   for (;;) {
-    const first = await readAll(fetching, session, deadline, inTurn === undefined);
+    const first = await readAll(fetching, session, began, inTurn === undefined);
     const result =
       first.kind === 'needs-turn' && inTurn !== undefined
-        ? await inTurn(Math.min(fetching.bytesMax, DISK_READ_BYTES), () => readAll(fetching, session, deadline, true))
+        ? await inTurn(Math.min(fetching.bytesMax, DISK_READ_BYTES), () => readAll(fetching, session, began, true))
         : first;
     if (result.kind === 'error' || result.kind === 'needs-turn') return { kind: 'none' };
     if (result.kind !== 'too-little') return result;
-    const woken = await waitForNews(fetching, result.seen, Math.max(0, deadline - clock.now()), context);
+    const woken = await waitForNews(fetching, result.seen, Math.max(0, result.deadline - clock.now()), context);
     if (woken === 'gone') return { kind: 'none' };
   }
 }
@@ -398,6 +433,7 @@ export function fetchHandler(broker: BrokerView, sessions: FetchSessions, limits
           limits,
           rack,
           gathered,
+          reader: { name: context.remote, isSampling: start.session === null && request.maxWaitMs <= SAMPLING_WAIT_MS, neverWaits: true },
         };
         return fetchUntilEnough(fetching, start.session, context);
       }

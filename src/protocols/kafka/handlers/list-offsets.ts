@@ -7,8 +7,9 @@
  * | -1        | 1            | latest: the high watermark; read_committed: last stable offset |
  * | -2        | 1            | earliest: log start                                            |
  * | -3        | 7            | first record with the largest timestamp                        |
- * | -4        | 8            | local log start: log start                                     |
- * | -5, -6    | 9, 11        | latest tiered, earliest pending upload: nothing is tiered, -1  |
+ * | -4        | 8            | local log start                                                |
+ * | -5        | 9            | the last uploaded offset; none: -1                             |
+ * | -6        | 11           | the next offset to upload; -1 unless the topic is tiered       |
  *
  * A time is looked up below what latest would answer.
  */
@@ -51,25 +52,25 @@ function firstVersion(timestamp: number): number {
   return timestamp === EARLIEST_PENDING_UPLOAD ? 11 : Number.POSITIVE_INFINITY;
 }
 
+function boundOf({ firstOffset, localStart, tier }: Partition, timestamp: number): number {
+  if (timestamp === EARLIEST) return firstOffset;
+  if (timestamp === EARLIEST_LOCAL) return Math.max(firstOffset, localStart);
+  if (tier === null) return -1;
+  if (timestamp === EARLIEST_PENDING_UPLOAD) return Math.max(firstOffset, tier.tieredEnd);
+  return tier.tieredEnd > firstOffset ? tier.tieredEnd - 1 : -1;
+}
+
 async function search(
   partition: Partition,
   timestamp: number,
   isolation: Isolation,
 ): Promise<Found | PartitionRefusal> {
   const latest = partition.latest(isolation);
-  if (timestamp === EARLIEST || timestamp === EARLIEST_LOCAL) return { offset: partition.firstOffset, timestamp: -1 };
-  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) return NOTHING;
+  if (timestamp <= EARLIEST && timestamp !== MAX_TIMESTAMP) return { offset: boundOf(partition, timestamp), timestamp: -1 };
   if (typeof latest !== 'number') return latest;
   if (timestamp === LATEST) return { offset: latest, timestamp: -1 };
-  const { log } = partition.replica;
-  try {
-    const found =
-      timestamp === MAX_TIMESTAMP ? await log.findMaxTimestamp(latest) : await log.findTimestamp(timestamp, latest);
-    return found ?? NOTHING;
-  } catch (error) {
-    // The log reports its own failure; the client is told that this replica's storage is gone.
-    return { kind: 'storage', reason: String(error) };
-  }
+  const found = timestamp === MAX_TIMESTAMP ? partition.findMaxTimestamp(latest) : partition.findTimestamp(timestamp, latest);
+  return (await found) ?? NOTHING;
 }
 
 function failed(index: number, code: number): Answer {
@@ -135,21 +136,25 @@ async function listAll(
   const budget = Scheduler.of(broker.clock).current;
   if (isolationOf(request.isolationLevel) === 'committed') await loadProducers(broker, request, budget);
   const topics = [];
+  // Searches in the store run side by side, so that their waits do not add up.
+  const inStore: Promise<unknown>[] = [];
   for (const { name, partitions } of request.topics) {
     const seen = new Map<number, number>();
     for (const { partitionIndex } of partitions) seen.set(partitionIndex, (seen.get(partitionIndex) ?? 0) + 1);
-    const answers = [];
+    const isTiered = findTopic(broker, name, '', false)?.tier !== undefined;
+    const answers: Answer[] = [];
     for (const asked of partitions) {
       if (budget.exhausted()) await budget.nextSlice();
       const twice = (seen.get(asked.partitionIndex) ?? 0) > 1;
-      answers.push(
-        twice
-          ? failed(asked.partitionIndex, errorCode('INVALID_REQUEST'))
-          : await listOne(broker, name, asked, context.version, isolationOf(request.isolationLevel)),
-      );
+      const at = answers.push(failed(asked.partitionIndex, errorCode('INVALID_REQUEST'))) - 1;
+      if (twice) continue;
+      const answer = listOne(broker, name, asked, context.version, isolationOf(request.isolationLevel));
+      if (isTiered) inStore.push(answer.then((found) => (answers[at] = found)));
+      else answers[at] = await answer;
     }
     topics.push({ name, partitions: answers });
   }
+  if (inStore.length > 0) await Promise.all(inStore);
   return respond({ topics });
 }
 

@@ -2,12 +2,12 @@
  * The reads that any node asks of a partition's leader for consumers that keep their own offsets: pulls, offsets, single messages
  * and searches by key. RocketMQ's remoting protocol loads this module.
  */
-import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
+import { bytesOnlyInStore } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import type { QueueEngine } from '../../engine/index.ts';
-import { LEADERSHIP_LOST, ok, payloadBytes, queueError, readPageInTurn, storedMessage } from '../../service/index.ts';
+import { errorOfRead, LEADERSHIP_LOST, ok, payloadBytes, queueError, readPageInTurn, storedMessage } from '../../service/index.ts';
 import type { LeaderCall, LeaderCalls, LeaderHandler, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
@@ -62,14 +62,15 @@ export interface LogCalls<Pull = PullRequest> {
 function extentOf(partition: Partition): Result<Extent> {
   const end = partition.latest('committed');
   if (typeof end !== 'number') return LEADERSHIP_LOST;
-  return ok({ start: partition.firstOffset, end, bytes: partition.replica.log.sizeBytes });
+  return ok({ start: partition.firstOffset, end, bytes: partition.replica.log.sizeBytes + bytesOnlyInStore(partition) });
 }
 
 async function atTime(partition: Partition, time: number): ReturnType<LogCalls['atTime']> {
   const extent = extentOf(partition);
   if (extent.kind === 'error') return extent;
   const { end } = extent.value;
-  const found = await partition.replica.log.findTimestamp(Math.max(time, 0), toOffset(end));
+  const found = await partition.findTimestamp(Math.max(time, 0), end);
+  if (found !== null && 'kind' in found) return errorOfRead(found);
   return ok({ offset: found?.offset ?? end, timestamp: found?.timestamp ?? -1 });
 }
 
@@ -82,7 +83,7 @@ async function message(
   const extent = extentOf(partition);
   if (extent.kind === 'error') return extent;
   const offset = format.offsetOf(id, extent.value.end);
-  const page = await readPageInTurn(memory, partition, offset);
+  const page = await readPageInTurn(memory, partition, offset, 'lookups');
   if (page.kind === 'error') return page;
   const record = page.value?.records[0];
   return ok(record?.offset === offset ? storedMessage(partition.id.index, record) : null);
@@ -106,7 +107,7 @@ async function search(
   let foundBytes = 0;
   let from = Math.max(first.value.offset, last.value.offset - Math.ceil(request.searchedBytesMax / recordBytes));
   while (from < last.value.offset) {
-    const page = await readPageInTurn(memory, partition, Math.max(from, partition.firstOffset), wanted);
+    const page = await readPageInTurn(memory, partition, Math.max(from, partition.firstOffset), 'lookups', wanted);
     if (page.kind === 'error') return page;
     if (page.value === null || page.value.next <= from) break;
     for (const record of page.value.records) {

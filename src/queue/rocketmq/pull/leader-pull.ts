@@ -66,7 +66,7 @@ export class LeaderPull {
     for (let pages = 0; pages < PAGES_MAX;) {
       if (this.#isStopped || typeof partition.latest('committed') !== 'number') return LEADERSHIP_LOST;
       const { moves } = partition;
-      const read = request.max === 0 ? await probe(partition, from) : await this.#page(partition, from);
+      const read = request.max === 0 ? await probe(partition, from) : await this.#page(partition, from, request.group);
       if (read.kind === 'error') return read;
       const page = read.value;
       if (page === null)
@@ -95,9 +95,9 @@ export class LeaderPull {
     for (const wake of this.#waiting) wake();
   }
 
-  #page(partition: Partition, from: number): Result<Page> | Promise<Result<Page | null>> {
+  #page(partition: Partition, from: number, group = ''): Result<Page> | Promise<Result<Page | null>> {
     const kept = this.#remainders.take(partition, from);
-    return kept === null ? readPageInTurn(this.#memory, partition, from) : ok(kept);
+    return kept === null ? readPageInTurn(this.#memory, partition, from, `pull ${group}`) : ok(kept);
   }
 
   #untilMoved(partition: Partition, timeoutMs: number): Promise<void> {

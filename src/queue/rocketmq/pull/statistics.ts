@@ -4,11 +4,11 @@
  * What was stored comes from the log's time index, so it covers every protocol and survives failovers. What a group has pulled is
  * counted in the leader's memory.
  */
-import { byteCount, offset as toOffset } from '../../../../raft/index.ts';
+import { byteCount } from '../../../../raft/index.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADERSHIP_LOST, ok, VIEW } from '../../service/index.ts';
+import { errorOfRead, LEADERSHIP_LOST, ok, VIEW } from '../../service/index.ts';
 import type { Result } from '../../service/index.ts';
 import type { Pulled } from './leader-pull.ts';
 import { RollingCount } from './rolling-count.ts';
@@ -46,7 +46,7 @@ const keyOf = ({ id }: Partition, group: string): string => `${id.topicId}/${id.
 async function timestampAt(partition: Partition, offset: number): Promise<Result<number | null>> {
   const read = offset < 0 ? null : await partition.read(offset, byteCount(1), true, VIEW);
   if (read === null || read.kind === 'offset-out-of-range') return ok(null);
-  if (read.kind !== 'read') return LEADERSHIP_LOST;
+  if (read.kind !== 'read') return errorOfRead(read);
   if (read.run === null) return ok(null);
   const { maxTimestamp } = readBatchHeader(Buffer.concat(read.run.buffers, BATCH_HEADER_SIZE));
   read.run.release();
@@ -101,11 +101,15 @@ export class LeaderStatistics {
     const end = partition.latest('committed');
     if (typeof end !== 'number') return LEADERSHIP_LOST;
     const now = Math.floor(this.#clock.wallNow());
-    const over = async (windowMs: number): Promise<Traffic> => {
-      const first = await partition.replica.log.findTimestamp(Math.max(0, now - windowMs), toOffset(end));
+    const over = async (windowMs: number): Promise<Result<Traffic>> => {
+      const first = await partition.findTimestamp(Math.max(0, now - windowMs), end);
+      if (first !== null && 'kind' in first) return errorOfRead(first);
       const count = end - (first?.offset ?? end);
-      return { count, perSecond: (1000 * count) / windowMs };
+      return ok({ count, perSecond: (1000 * count) / windowMs });
     };
-    return ok({ minute: await over(MINUTE_MS), hour: await over(HOUR_MS), day: await over(DAY_MS) });
+    const [minute, hour, day] = await Promise.all([over(MINUTE_MS), over(HOUR_MS), over(DAY_MS)]);
+    if (minute.kind === 'error') return minute;
+    if (hour.kind === 'error') return hour;
+    return day.kind === 'error' ? day : ok({ minute: minute.value, hour: hour.value, day: day.value });
   }
 }

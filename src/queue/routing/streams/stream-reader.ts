@@ -7,7 +7,6 @@
  * ```
  * The consumer answers each chunk at once, with `max` 0 if it has no room.
  */
-import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import { headerText } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
@@ -15,11 +14,13 @@ import { hasFields, isCount } from '../../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../../replication/rpc/index.ts';
 import type { QueueEngine } from '../../engine/index.ts';
 import {
+  DOWNLOADING,
+  errorOfRead,
   LEADERSHIP_LOST,
   ok,
   payloadBytes,
   queueError,
-  readPage,
+  readPageInTurn,
   readStoredPage,
   storedMessage,
 } from '../../service/index.ts';
@@ -66,28 +67,25 @@ const CHUNK_BYTES_MAX = 1 << 20;
 const RECORD_OVERHEAD = 64;
 
 /** Markers and aborted records may follow the last message, so the search goes back in growing steps. */
-async function lastOffset(partition: Partition, end: number): Promise<Result<number>> {
+async function lastOffset({ memory }: ReaderContext, partition: Partition, end: number): Promise<Result<number>> {
   for (let back = 1; ; back *= 2) {
     const from = Math.max(end - back, partition.firstOffset);
-    const page = await readPage(partition, from);
+    const page = await readPageInTurn(memory, partition, from, 'stream starts');
     if (page.kind === 'error') return page;
     const last = page.value?.records.findLast(({ offset }) => offset < end);
     if (last !== undefined || from <= partition.firstOffset) return ok(last?.offset ?? from);
   }
 }
 
-async function startOffset(partition: Partition, start: StreamStart): Promise<Result<number>> {
+async function startOffset(context: ReaderContext, partition: Partition, start: StreamStart): Promise<Result<number>> {
   const end = partition.latest();
   if (typeof end !== 'number') return LEADERSHIP_LOST;
   if (start === 'first') return ok(partition.firstOffset);
   if (start === 'next') return ok(end);
   if (typeof start === 'number') return ok(Math.min(start, end));
-  if (start === 'last') return lastOffset(partition, partition.lastStableOffset() ?? end);
-  return partition.replica.log.findTimestamp(start.time, toOffset(end)).then(
-    (found) => ok(found?.offset ?? end),
-    // The log reports its own failure, and another replica takes over.
-    (error: unknown) => queueError('unavailable', `the leader cannot read its log: ${String(error)}`),
-  );
+  if (start === 'last') return lastOffset(context, partition, partition.lastStableOffset() ?? end);
+  const found = await partition.findTimestamp(start.time, end);
+  return found !== null && 'kind' in found ? errorOfRead(found) : ok(found?.offset ?? end);
 }
 
 /** A consumer that starts at an offset beyond the end skips the records until then. */
@@ -139,10 +137,14 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
     this.#matches = matcherOf(request);
     context.totals.consumers += 1;
     partition.watch(this.#wake);
-    void this.#respond(async () => {
-      const next = await startOffset(partition, request.start);
-      return next.kind === 'ok' ? ok({ records: [], next: next.value }) : next;
-    });
+    void this.#open(request.start);
+  }
+
+  /** Takes no turn while it searches, because that may wait for the store. */
+  async #open(start: StreamStart): Promise<void> {
+    this.#isReading = true;
+    const next = await startOffset(this.#context, this.#partition, start);
+    await this.#respond(() => Promise.resolve(next.kind === 'ok' ? ok({ records: [], next: next.value }) : next));
   }
 
   onMessage(command: Demand | Acknowledged): void {
@@ -202,7 +204,8 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
     const partition = this.#partition;
     const kept = this.#context.remainders.take(partition, from, this.#context.id);
     if (kept !== null) return this.#select(kept, max);
-    const page = await readStoredPage(partition, from);
+    const page = await readStoredPage(partition, from, { name: `stream ${this.#context.id}`, neverWaits: true });
+    if (page === DOWNLOADING) return ok(null);
     if (page.kind === 'error') return page;
     if (page.value !== null) return this.#select(new RecordScanner(page.value, from), max);
     // Retention has overtaken the consumer, or an unclean election has shortened the log.
