@@ -1,5 +1,6 @@
 /**
- * Divides one memory budget among a node's buffers. The shares add up to 11/16 of it, or 12/16 with a store; the rest is for the runtime, metadata,
+ * Divides one memory budget among a node's buffers. The shares add up to 11/16 of it, or 12/16 with a store; the rest
+ * is for the runtime, metadata,
  * and freed buffers that the garbage collector has not reclaimed yet. A limit that the operator sets overrides its share.
  */
 import type { Host } from '../platform/ports/index.ts';

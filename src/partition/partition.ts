@@ -49,7 +49,14 @@ import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 import type { MarkerOutcome, TransactionMarker } from './transactions/transaction-marker.ts';
 import { firstOffsetOf } from './tier-hooks.ts';
 import type { StoreReader, TierHooks, TierRun } from './tier-hooks.ts';
-import { endOfEmptyRun, endOfTieredTerm, findInTiers, findLargestInTiers, NO_ENGINE, prependRun } from './tier-reads.ts';
+import {
+  endOfEmptyRun,
+  endOfTieredTerm,
+  findInTiers,
+  findLargestInTiers,
+  NO_ENGINE,
+  prependRun,
+} from './tier-reads.ts';
 import type { Search, Searching } from './tier-reads.ts';
 import { TopicTraffic } from './traffic.ts';
 
@@ -441,7 +448,9 @@ export class Partition {
 
   /** For a read whose terms were checked. */
   #readAgain(from: number, { bytesMax, atLeastOne }: ReadLimit, view: ReaderView): Read | Promise<Read> {
-    return this.read(from, bytesMax, atLeastOne, { ...view, lastFetchedTerm: null, takesRegion: false }) as Read | Promise<Read>;
+    return this.read(from, bytesMax, atLeastOne, { ...view, lastFetchedTerm: null, takesRegion: false }) as
+      | Read
+      | Promise<Read>;
   }
 
   #readStored(from: number, limit: ReadLimit, view: ReaderView, nothing: PartitionRead): Read | Promise<Read> {
@@ -465,7 +474,11 @@ export class Partition {
   }
 
   /** At the leader: the batches of one chunk, as they were stored. */
-  readStore(from: number, limit: ReadLimit, reader: StoreReader): TierRun | PartitionRefusal | Promise<TierRun | PartitionRefusal> {
+  readStore(
+    from: number,
+    limit: ReadLimit,
+    reader: StoreReader,
+  ): TierRun | PartitionRefusal | Promise<TierRun | PartitionRefusal> {
     const engine = this.#hooks.tier?.reader ?? null;
     const attempt = (): TierRun | PartitionRefusal => {
       const tier = this.#tier;
@@ -531,7 +544,8 @@ export class Partition {
     if (this.#tier === null || local === null) return local;
     const { firstOffset, localStart } = this;
     const isStored = local.end <= localStart && firstOffset < localStart && localStart <= this.#tier.tieredEnd;
-    if (isStored && term < this.replica.core.log.startTerm) return endOfTieredTerm(this.#tier, term, firstOffset, localStart);
+    if (isStored && term < this.replica.core.log.startTerm)
+      return endOfTieredTerm(this.#tier, term, firstOffset, localStart);
     return local.end < firstOffset ? { term: local.term, end: firstOffset } : local;
   }
 

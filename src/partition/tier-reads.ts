@@ -26,12 +26,14 @@ export interface Searching {
 /** The first record with a timestamp of at least `timestamp`, below `end`. Rejects with the log's failure. */
 export async function findInTiers(searching: Searching, timestamp: number, end: number): Promise<Search> {
   const { partition, runSteps } = searching;
-  for (let start = 0; ; ) {
+  for (let start = 0; ;) {
     const { localStart, firstOffset } = partition;
     const search = { timestamp, start: Math.max(start, firstOffset), end: Math.min(localStart, end) };
     const inBatches = async (batches: Buffer): Promise<TimestampedOffset | null> =>
       runSteps(firstRecordInBatches(batches, timestamp, { start: search.start, end }));
-    const stored = await inStore(searching, search, (reader, tier) => reader.findTimestamp({ partition, tier }, search, inBatches));
+    const stored = await inStore(searching, search, (reader, tier) =>
+      reader.findTimestamp({ partition, tier }, search, inBatches),
+    );
     if (stored !== null && 'kind' in stored) return stored;
     if (stored !== null && stored.offset < partition.firstOffset) continue;
     if (stored !== null) return stored;
@@ -46,8 +48,14 @@ export async function findInTiers(searching: Searching, timestamp: number, end: 
 export async function findLargestInTiers(searching: Searching, end: number): Promise<Search> {
   const { partition } = searching;
   const local = await partition.replica.log.findMaxTimestamp(toOffset(end), partition.firstOffset);
-  const search = { timestamp: local?.timestamp ?? 0, start: partition.firstOffset, end: Math.min(partition.localStart, end) };
-  const largest = await inStore(searching, search, (reader, tier) => reader.largestTimestamp({ partition, tier }, search));
+  const search = {
+    timestamp: local?.timestamp ?? 0,
+    start: partition.firstOffset,
+    end: Math.min(partition.localStart, end),
+  };
+  const largest = await inStore(searching, search, (reader, tier) =>
+    reader.largestTimestamp({ partition, tier }, search),
+  );
   if (largest === null) return local;
   return typeof largest === 'number' ? findInTiers(searching, largest, end) : largest;
 }
@@ -61,15 +69,25 @@ async function inStore<Found>(
   const { tier, id } = partition;
   if (tier === null || start >= end) return null;
   if (partition.leading === null) return partition.notServing();
-  const mayMatch = tier.ranges.some((range) => range.end > start && range.base < end && range.maxTimestamp >= timestamp);
+  const mayMatch = tier.ranges.some(
+    (range) => range.end > start && range.base < end && range.maxTimestamp >= timestamp,
+  );
   if (tier.tieredEnd < end)
-    return { kind: 'tier-unavailable', reason: `the metadata lists no upload of ${id.topic}-${id.index} at offset ${tier.tieredEnd}` };
+    return {
+      kind: 'tier-unavailable',
+      reason: `the metadata lists no upload of ${id.topic}-${id.index} at offset ${tier.tieredEnd}`,
+    };
   if (!mayMatch) return null;
   return reader === null ? NO_ENGINE : search(reader, tier);
 }
 
 /** Like `endOfTerm` of the core, for a term that has no record at or above the local start. */
-export function endOfTieredTerm({ terms }: PartitionTier, term: number, firstOffset: number, localStart: number): LogPosition {
+export function endOfTieredTerm(
+  { terms }: PartitionTier,
+  term: number,
+  firstOffset: number,
+  localStart: number,
+): LogPosition {
   const below = terms.filter(({ start }) => start < localStart);
   const at = below.findLastIndex((each) => each.term <= term);
   const end = Math.max(firstOffset, below[at + 1]?.start ?? localStart);

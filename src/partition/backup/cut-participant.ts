@@ -157,5 +157,15 @@ function describe(partition: Partition, end: Offset): LedPartition {
   const { core, term, log } = replica;
   const voters = core.config.policy === 'quorum' ? (votersOf(core) ?? []).map(({ node }) => node) : [];
   const lastTerm = termBefore(core, end) ?? 0;
-  return [id.topicId, id.index, term, firstOffset, end, lastTerm, isCompacted(partition), log.sizeBytes + bytesOnlyInStore(partition), voters];
+  return [
+    id.topicId,
+    id.index,
+    term,
+    firstOffset,
+    end,
+    lastTerm,
+    isCompacted(partition),
+    log.sizeBytes + bytesOnlyInStore(partition),
+    voters,
+  ];
 }

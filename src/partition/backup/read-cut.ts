@@ -61,7 +61,8 @@ export async function readCut(
   const run = read.value;
   // The log may have been truncated, trimmed or compacted during the read.
   const later = hosted() === partition ? refusalOf(request, image(), partition) : elsewhere(request, image());
-  if (later === null && from >= partition.localStart) return { kind: 'read', run, next: run.positions.at(-1)?.end ?? end };
+  if (later === null && from >= partition.localStart)
+    return { kind: 'read', run, next: run.positions.at(-1)?.end ?? end };
   run.release();
   return later ?? readStore();
 }

@@ -51,11 +51,17 @@ export const DOWNLOADING = queueError('unavailable', 'the records are being down
 /** Always retriable. The log reports its own failure, and another replica takes over. */
 export function errorOfRead(refusal: PartitionRefusal | DivergedRead): QueueError {
   if (refusal.kind === 'tier-unavailable' && refusal.download === 'running') return DOWNLOADING;
-  return 'reason' in refusal ? queueError('unavailable', `the leader cannot read its log: ${refusal.reason}`) : LEADERSHIP_LOST;
+  return 'reason' in refusal
+    ? queueError('unavailable', `the leader cannot read its log: ${refusal.reason}`)
+    : LEADERSHIP_LOST;
 }
 
 /** Null if `from` is outside the log. */
-export async function readStoredPage(partition: Partition, from: number, reader?: StoreReader): Promise<Result<StoredPage | null>> {
+export async function readStoredPage(
+  partition: Partition,
+  from: number,
+  reader?: StoreReader,
+): Promise<Result<StoredPage | null>> {
   const read = await partition.read(from, byteCount(PAGE_BYTES), true, { ...VIEW, reader });
   if (read.kind === 'offset-out-of-range') return ok(null);
   if (read.kind !== 'read') return errorOfRead(read);
@@ -69,7 +75,12 @@ export async function readStoredPage(partition: Partition, from: number, reader?
  * Null if `from` is outside the log.
  * @param wanted records are not decoded unless the page may contain these bytes
  */
-async function readPage(partition: Partition, from: number, reader: StoreReader, wanted?: Buffer): Promise<Result<Page | null>> {
+async function readPage(
+  partition: Partition,
+  from: number,
+  reader: StoreReader,
+  wanted?: Buffer,
+): Promise<Result<Page | null>> {
   const stored = await readStoredPage(partition, from, reader);
   if (stored.kind === 'error') return stored;
   if (stored.value === null) return ok(null);

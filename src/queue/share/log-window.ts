@@ -29,7 +29,12 @@ export async function readWindow(
   groupId: string,
 ): Promise<LogWindow | null> {
   const reader = { name: `share group ${groupId}`, neverWaits: true };
-  const view = { term: null, lastFetchedTerm: null, isolation: readCommitted ? 'committed' : 'uncommitted', reader } as const;
+  const view = {
+    term: null,
+    lastFetchedTerm: null,
+    isolation: readCommitted ? 'committed' : 'uncommitted',
+    reader,
+  } as const;
   const read = await partition.read(from, byteCount(bytesMax), true, view);
   if (read.kind === 'offset-out-of-range' && from < read.logStart) return { from, end: read.logStart, batches: [] };
   if (read.kind === 'tier-unavailable') return { from, end: from, batches: [] };

@@ -122,9 +122,11 @@ export function* firstRecordInBatches(
   { start, end }: { readonly start: number; readonly end: number },
 ): Steps<TimestampedOffset | null> {
   const bounds = { start: offset(start), end: offset(end) };
-  for (let at = 0; at < batches.length; ) {
+  for (let at = 0; at < batches.length;) {
     const header = readBatchHeader(batches, at);
-    const found = mayHold(header, timestamp, bounds) ? yield* firstRecordFrom(batches, at, header, timestamp, start) : null;
+    const found = mayHold(header, timestamp, bounds)
+      ? yield* firstRecordFrom(batches, at, header, timestamp, start)
+      : null;
     if (found !== null) return found;
     at += header.bytes;
   }

@@ -53,7 +53,7 @@ it.each([
 ])('fits stored progress to %s', (_title, ends, end) => {
   const terms = Object.entries(ends).map(([term, at]) => ({ term: Number(term), end: at }));
   const log = {
-    logStart: 0,
+    firstOffset: 0,
     highWatermark: 30,
     endOfTerm: (most) => terms.findLast(({ term }) => term <= most) ?? null,
   };

@@ -15,7 +15,14 @@
  */
 import { Scheduler } from '../../../../storage/index.ts';
 import { byteCount, millis } from '../../../../raft/index.ts';
-import type { DivergedRead, Partition, PartitionRead, PartitionRefusal, StoreReader, TierUnavailable } from '../../../partition/index.ts';
+import type {
+  DivergedRead,
+  Partition,
+  PartitionRead,
+  PartitionRefusal,
+  StoreReader,
+  TierUnavailable,
+} from '../../../partition/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../server/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
@@ -258,11 +265,13 @@ async function readAll(
     if (read.run === null && target.fetchOffset >= read.end) target.idle = new IdleRead(seen, outcome, isolationLevel);
   }
   const bytes = fetching.bytesMax - left;
-  const enough = awaitsStore ? some : bytes >= Math.min(fetching.request.minBytes, fetching.bytesMax) || (some && isMore);
-  const deadline = began + Math.max(awaitsStore ? DOWNLOAD_WAIT_MS : 0, fetching.request.maxWaitMs);
+  const { minBytes, maxWaitMs } = fetching.request;
+  const enough = awaitsStore ? some : bytes >= Math.min(minBytes, fetching.bytesMax) || (some && isMore);
+  const deadline = began + Math.max(awaitsStore ? DOWNLOAD_WAIT_MS : 0, maxWaitMs);
   fetching.gathered.bytes -= bytes;
   const isOver = outcomes.length === 0 || fetching.broker.clock.now() >= deadline;
-  if (enough || isOver || outcomes.some(({ urgent }) => urgent)) return answer(fetching, session, awaitsStore ? withStoreErrors(fetching, outcomes) : outcomes);
+  if (enough || isOver || outcomes.some(({ urgent }) => urgent))
+    return answer(fetching, session, awaitsStore ? withStoreErrors(fetching, outcomes) : outcomes);
   return { kind: 'too-little', seen: outcomes.flatMap(({ seen }) => seen ?? []), deadline };
 }
 
@@ -275,7 +284,8 @@ function redirected(
 ): FetchOutcome | null {
   const { hosted } = found;
   if (hosted.leading === null || hosted.refuseRead(target.term) !== null) return null;
-  if (target.fetchOffset < Math.max(hosted.localStart, hosted.firstOffset) || target.fetchOffset > hosted.highWatermark) return null;
+  if (target.fetchOffset < Math.max(hosted.localStart, hosted.firstOffset) || target.fetchOffset > hosted.highWatermark)
+    return null;
   const preferredReadReplica = preferredReplica(fetching.broker, found, rack);
   if (preferredReadReplica === null) return null;
   // A follower may have trimmed further, under an earlier leader. It would send the consumer back.
@@ -433,7 +443,11 @@ export function fetchHandler(broker: BrokerView, sessions: FetchSessions, limits
           limits,
           rack,
           gathered,
-          reader: { name: context.remote, isSampling: start.session === null && request.maxWaitMs <= SAMPLING_WAIT_MS, neverWaits: true },
+          reader: {
+            name: context.remote,
+            isSampling: start.session === null && request.maxWaitMs <= SAMPLING_WAIT_MS,
+            neverWaits: true,
+          },
         };
         return fetchUntilEnough(fetching, start.session, context);
       }

@@ -66,10 +66,12 @@ async function search(
   isolation: Isolation,
 ): Promise<Found | PartitionRefusal> {
   const latest = partition.latest(isolation);
-  if (timestamp <= EARLIEST && timestamp !== MAX_TIMESTAMP) return { offset: boundOf(partition, timestamp), timestamp: -1 };
+  if (timestamp <= EARLIEST && timestamp !== MAX_TIMESTAMP)
+    return { offset: boundOf(partition, timestamp), timestamp: -1 };
   if (typeof latest !== 'number') return latest;
   if (timestamp === LATEST) return { offset: latest, timestamp: -1 };
-  const found = timestamp === MAX_TIMESTAMP ? partition.findMaxTimestamp(latest) : partition.findTimestamp(timestamp, latest);
+  const found =
+    timestamp === MAX_TIMESTAMP ? partition.findMaxTimestamp(latest) : partition.findTimestamp(timestamp, latest);
   return (await found) ?? NOTHING;
 }
 

@@ -7,7 +7,15 @@ import { bytesOnlyInStore } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import type { QueueEngine } from '../../engine/index.ts';
-import { errorOfRead, LEADERSHIP_LOST, ok, payloadBytes, queueError, readPageInTurn, storedMessage } from '../../service/index.ts';
+import {
+  errorOfRead,
+  LEADERSHIP_LOST,
+  ok,
+  payloadBytes,
+  queueError,
+  readPageInTurn,
+  storedMessage,
+} from '../../service/index.ts';
 import type { LeaderCall, LeaderCalls, LeaderHandler, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
@@ -62,7 +70,11 @@ export interface LogCalls<Pull = PullRequest> {
 function extentOf(partition: Partition): Result<Extent> {
   const end = partition.latest('committed');
   if (typeof end !== 'number') return LEADERSHIP_LOST;
-  return ok({ start: partition.firstOffset, end, bytes: partition.replica.log.sizeBytes + bytesOnlyInStore(partition) });
+  return ok({
+    start: partition.firstOffset,
+    end,
+    bytes: partition.replica.log.sizeBytes + bytesOnlyInStore(partition),
+  });
 }
 
 async function atTime(partition: Partition, time: number): ReturnType<LogCalls['atTime']> {

@@ -42,7 +42,8 @@ export class ChunkReads {
     const claim = chunks.claim(reader.name, download, idleMs);
     if (claim !== null) claim.position = from;
     if (finished !== undefined) chunks.release(finished);
-    if (isSequential) this.#prefetch(source, download.chunk.end, Math.min(limit.end, source.partition.localStart), reader.name);
+    if (isSequential)
+      this.#prefetch(source, download.chunk.end, Math.min(limit.end, source.partition.localStart), reader.name);
     this.#limitClaims(source, reader.name);
     const loaded = valueOf(claim, this.#clock.now());
     if (isUnavailable(loaded)) return loaded;
@@ -52,7 +53,11 @@ export class ChunkReads {
     if (claim !== null && end >= Math.min(limit.end, source.partition.localStart)) chunks.release(claim);
     const aborted = loaded.aborted
       .filter(({ firstOffset, markerOffset }) => markerOffset >= from && firstOffset < end)
-      .map(({ producerId, firstOffset, markerOffset }) => ({ producerId, firstOffset: offset(firstOffset), markerOffset: offset(markerOffset) }));
+      .map(({ producerId, firstOffset, markerOffset }) => ({
+        producerId,
+        firstOffset: offset(firstOffset),
+        markerOffset: offset(markerOffset),
+      }));
     return { kind: 'run', run, aborted: aborted.sort((one, other) => one.firstOffset - other.firstOffset) };
   }
 
@@ -71,14 +76,17 @@ export class ChunkReads {
     const index = this.#downloads.index(source, range, reader, isPrefetch);
     if (isUnavailable(index)) return index;
     const chunk = chunkAt(index, at);
-    return chunk === undefined ? unrecorded(source.partition, at) : this.#downloads.describe(source, range, index, chunk);
+    return chunk === undefined
+      ? unrecorded(source.partition, at)
+      : this.#downloads.describe(source, range, index, chunk);
   }
 
   #prefetch(source: TierSource, from: number, end: number, reader: string): void {
     const { chunks } = this.#downloads;
     const claims = chunks.claimsOf(reader, groupOf(source.tier));
     for (let [at, count] = [from, 0]; at < end && count < PREFETCHED_MAX; count += 1) {
-      const download = claims.find((claim) => holds(claim, at))?.entry.download ?? this.#locate(source, at, reader, true);
+      const download =
+        claims.find((claim) => holds(claim, at))?.entry.download ?? this.#locate(source, at, reader, true);
       if (isUnavailable(download)) return;
       chunks.claim(reader, download, IDLE_MS.sequential, true);
       at = download.chunk.end;

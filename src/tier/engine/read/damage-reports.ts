@@ -36,7 +36,10 @@ export class DamageReports {
     if (this.#isObsolete(span)) return message;
     this.#context.problems.report(key, { kind: 'damaged-object', topic, partition, message, next });
     this.#open.get(key)?.expiry.cancel();
-    this.#open.set(key, { span, expiry: this.#context.host.options.ports.clock.setTimer(REPORTED, () => this.#clear(key)) });
+    this.#open.set(key, {
+      span,
+      expiry: this.#context.host.options.ports.clock.setTimer(REPORTED, () => this.#clear(key)),
+    });
     return message;
   }
 
@@ -61,7 +64,8 @@ export class DamageReports {
     const gaps = image.topicsById.get(id.topicId)?.gaps ?? [];
     const first = Math.max(start, tier.logStart);
     const lost = gaps.reduce(
-      (sum, gap) => sum + (gap.partition === id.index ? Math.max(0, Math.min(gap.end, end) - Math.max(gap.base, first)) : 0),
+      (sum, gap) =>
+        sum + (gap.partition === id.index ? Math.max(0, Math.min(gap.end, end) - Math.max(gap.base, first)) : 0),
       0,
     );
     return lost >= end - first;

@@ -63,7 +63,12 @@ export class Downloads {
   }
 
   /** The index if it is in memory. Otherwise starts its download. */
-  index({ partition: { id }, tier }: TierSource, range: TierRange, reader: string, isPrefetch = false): RangeIndex | TierUnavailable {
+  index(
+    { partition: { id }, tier }: TierSource,
+    range: TierRange,
+    reader: string,
+    isPrefetch = false,
+  ): RangeIndex | TierUnavailable {
     const place = placeOf(tier);
     const name = { end: range.end, digest: range.indexDigest, bytes: range.indexBytes };
     const span = { id, place, start: range.base, end: range.end };
@@ -121,13 +126,26 @@ export class Downloads {
     this.damage.close();
   }
 
-  #common({ topicId, index }: PartitionId, place: TierPlace, digest: string): Pick<ChunkDownload, 'key' | 'group' | 'wake'> {
+  #common(
+    { topicId, index }: PartitionId,
+    place: TierPlace,
+    digest: string,
+  ): Pick<ChunkDownload, 'key' | 'group' | 'wake'> {
     const group = groupOf(place);
-    return { key: `${group}/${digest}`, group, wake: () => this.#context.host.hosting.partition(topicId, index)?.wakeReaders() };
+    return {
+      key: `${group}/${digest}`,
+      group,
+      wake: () => this.#context.host.hosting.partition(topicId, index)?.wakeReaders(),
+    };
   }
 
   /** @param range null if no aborted transaction overlaps the chunk */
-  async #loadChunk(id: PartitionId, place: TierPlace, chunk: TierChunk, range: TierRange | null): Promise<LoadedChunk | string> {
+  async #loadChunk(
+    id: PartitionId,
+    place: TierPlace,
+    chunk: TierChunk,
+    range: TierRange | null,
+  ): Promise<LoadedChunk | string> {
     const aborted = range === null ? [] : await this.#aborted(id, place, chunk, range);
     if (typeof aborted === 'string') return aborted;
     const span = { id, place, start: chunk.start, end: chunk.end };
@@ -138,7 +156,12 @@ export class Downloads {
     return { contents: loaded.contents, aborted };
   }
 
-  async #aborted(id: PartitionId, place: TierPlace, chunk: TierChunk, range: TierRange): Promise<readonly IndexedAbort[] | string> {
+  async #aborted(
+    id: PartitionId,
+    place: TierPlace,
+    chunk: TierChunk,
+    range: TierRange,
+  ): Promise<readonly IndexedAbort[] | string> {
     const partition = this.#context.host.hosting.partition(id.topicId, id.index);
     const tier = partition?.tier;
     if (partition === null || tier?.tierId !== place.tierId) return 'the partition has left this node';
@@ -146,7 +169,10 @@ export class Downloads {
     return isUnavailable(index) ? index.reason : abortsIn(index, chunk);
   }
 
-  async #load<Loaded extends { readonly kind: 'loaded' }>(span: ObjectSpan, loading: Promise<Loaded | BadObject>): Promise<Loaded | string> {
+  async #load<Loaded extends { readonly kind: 'loaded' }>(
+    span: ObjectSpan,
+    loading: Promise<Loaded | BadObject>,
+  ): Promise<Loaded | string> {
     try {
       const loaded = await loading;
       if (loaded.kind !== 'loaded') return this.damage.report(span, loaded);
@@ -165,7 +191,10 @@ function abortsIn({ aborted }: RangeIndex, { start, end }: TierChunk): readonly 
   return aborted.filter(({ firstOffset, markerOffset }) => markerOffset >= start && firstOffset < end);
 }
 
-export function valueOf<Value, Wanted extends Download<Value>>(claim: Claim<Value, Wanted> | null, now: number): Value | TierUnavailable {
+export function valueOf<Value, Wanted extends Download<Value>>(
+  claim: Claim<Value, Wanted> | null,
+  now: number,
+): Value | TierUnavailable {
   const kind = 'tier-unavailable';
   if (claim === null) return { kind, reason: `readers already wait for ${CLAIMS_MAX} downloads on this node` };
   const { value, failure, retryAt } = claim.entry;
@@ -185,5 +214,8 @@ function take<Value extends object, Wanted extends Download<Value>>(
 
 /** The metadata lacks ranges that were trimmed, as after a rescue. The leader records them again. */
 export function unrecorded({ id }: Partition, offset: number): TierUnavailable {
-  return { kind: 'tier-unavailable', reason: `the metadata lists no upload of ${id.topic}-${id.index} at offset ${offset}` };
+  return {
+    kind: 'tier-unavailable',
+    reason: `the metadata lists no upload of ${id.topic}-${id.index} at offset ${offset}`,
+  };
 }

@@ -23,7 +23,9 @@ export class TimeSearch {
     this.#deadline = downloads.deadline();
   }
 
-  async first(inBatches: (batches: Buffer) => Promise<TimestampedOffset | null>): Promise<TimestampedOffset | TierUnavailable | null> {
+  async first(
+    inBatches: (batches: Buffer) => Promise<TimestampedOffset | null>,
+  ): Promise<TimestampedOffset | TierUnavailable | null> {
     const { timestamp } = this.#search;
     for (const range of this.#source.tier.ranges) {
       if (!this.#overlaps(range.base, range.end) || range.maxTimestamp < timestamp) continue;
