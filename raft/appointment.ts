@@ -13,10 +13,11 @@
  * Unlike a quorum leader, an isr leader writes no batch to open its term, because clients count records by their offsets.
  */
 import { assert } from './assert.ts';
+import type { LogPosition } from './batch-position.ts';
 import type { Assignment } from './input.ts';
 import { startOfTerm } from './log-view.ts';
 import { recordMatch } from './matched-term.ts';
-import { draftSequence, writeOpenTerm } from './output.ts';
+import { draftSequence, writeOpenTerm, writeQuarantine, writeReset } from './output.ts';
 import { countDepartures } from './rejoin-backoff.ts';
 import { advance, replicatesTo } from './replication.ts';
 import type { CoreState, LeaderRole } from './state.ts';
@@ -26,6 +27,12 @@ import { adoptTerm, becomeFollower, becomeLeader, firstProgress } from './transi
 function isAppointed(state: CoreState, assignment: Assignment): boolean {
   const { leader } = assignment;
   return leader !== null && leader.node === state.config.self.node && leader.incarnation === state.config.incarnation;
+}
+
+function restartLog(state: CoreState, position: LogPosition): void {
+  writeQuarantine(state);
+  writeReset(state, position);
+  state.highWatermark = position.end;
 }
 
 function lead(state: CoreState): void {
@@ -73,6 +80,7 @@ export function onAssign(state: CoreState, next: Assignment): void {
   }
   if (isAppointed(state, next) && next.term === state.term && state.senderInTerm === null) {
     if (role.kind === 'leader') becomeFollower(state, null);
+    if (next.restartAt !== undefined) restartLog(state, next.restartAt);
     return lead(state);
   }
   if (next.term < state.term) return;

@@ -37,6 +37,11 @@ export interface Assignment {
   readonly uncleanTerm: Term | null;
   /** The last term whose leader had restarted and was elected without comparing logs. */
   readonly uncomparedTerm?: Term | undefined;
+  /**
+   * The appointee's log lacks this committed position, and the records below it are kept elsewhere. Before it opens its term, which
+   * must be higher than the position's, it quarantines its log and begins an empty one there.
+   */
+  readonly restartAt?: LogPosition;
 }
 
 export type Input =

@@ -1,0 +1,50 @@
+/**
+ * What a replica of a tiered partition must do before it leads. It follows from the metadata and the log's terms alone, so a store
+ * that is down delays no ordinary failover. See docs/internals/tiered-storage.md.
+ */
+import { lastPosition, offset, term, termBefore } from '../../../raft/index.ts';
+import type { CoreState, LogPosition } from '../../../raft/index.ts';
+import { lastLossTerm, tierTermAt } from '../../cluster/metadata/index.ts';
+import type { Partition as PartitionRecord, PartitionTier } from '../../cluster/metadata/index.ts';
+
+type LogView = CoreState['log'];
+
+export type LeaderStep =
+  | { readonly kind: 'lead' }
+  /** The store may have ranges that the metadata has lost. */
+  | { readonly kind: 'await-listing' }
+  | { readonly kind: 'restart'; readonly at: LogPosition }
+  | { readonly kind: 'fail'; readonly reason: string };
+
+export function leaderStep(record: PartitionRecord, tier: PartitionTier, log: LogView): LeaderStep {
+  if (tier.needsListing === true) return { kind: 'await-listing' };
+  if (holdsTieredEnd(log, tier)) return { kind: 'lead' };
+  const end = offset(tier.tieredEnd);
+  if (isLossAccepted(record, log))
+    return { kind: 'restart', at: { end, term: term(tierTermAt(tier, end - 1) ?? lastPosition(log).term) } };
+  const found = log.end < end ? `ends at offset ${log.end}` : `has term ${termBefore(log, end)} before that offset`;
+  return { kind: 'fail', reason: `the offsets below ${end} are committed and tiered, but its log ${found}` };
+}
+
+/** A log is trimmed only where it is committed, so one that starts at or above the tiered end agrees with the store. */
+export function holdsTieredEnd(log: LogView, tier: PartitionTier): boolean {
+  const end = offset(tier.tieredEnd);
+  if (end <= log.start) return true;
+  if (end > log.end) return false;
+  const expected = tierTermAt(tier, end - 1);
+  return expected === null || termBefore(log, end) === expected;
+}
+
+/**
+ * Whether an unclean election or a term jump came after the log's last term. The current election cannot tell: an unclean leader
+ * that crashes before it has restarted its log is then elected cleanly. An uncompared election accepts no loss.
+ */
+function isLossAccepted({ lossTerms = [], uncleanTerm, uncomparedTerm }: PartitionRecord, log: LogView): boolean {
+  const newest = log.terms.at(-1)?.term ?? log.startTerm;
+  return (uncleanTerm ?? 0) > newest || lossTerms.some((each) => each > newest && each !== uncomparedTerm);
+}
+
+/** The markers of the spanning transactions were committed before the upload, so only a later loss can remove them. */
+export function mayLackMarkers(record: PartitionRecord, tier: PartitionTier): boolean {
+  return tier.spanning.length > 0 && (lastLossTerm(record) ?? 0) > (tierTermAt(tier, tier.tieredEnd - 1) ?? 0);
+}

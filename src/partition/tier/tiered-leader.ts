@@ -1,0 +1,39 @@
+/** Gives a replica the assignment that makes it the leader of a tiered partition, as far as `leaderStep` allows. */
+import type { Assignment } from '../../../raft/index.ts';
+import type { Clock } from '../../../storage/index.ts';
+import type { Partition as PartitionRecord, PartitionTier } from '../../cluster/metadata/index.ts';
+import type { LogSink } from '../../platform/ports/index.ts';
+import type { Partition } from '../partition.ts';
+import { AWAITS_MARKERS, endSpanningTransactions } from './spanning-markers.ts';
+import { leaderStep, mayLackMarkers } from './tiered-end.ts';
+
+export interface TieredAppointment {
+  readonly record: PartitionRecord;
+  readonly tier: PartitionTier;
+  readonly assignment: Assignment;
+}
+
+/** Returns why the replica must fail instead, or null. */
+export function appointTiered(
+  partition: Partition,
+  { record, tier, assignment }: TieredAppointment,
+  { clock, sink }: { readonly clock: Clock; readonly sink: LogSink },
+): string | null {
+  const { replica, id } = partition;
+  const step = leaderStep(record, tier, replica.core.log);
+  if (step.kind === 'fail') return step.reason;
+  if (step.kind === 'await-listing') {
+    replica.input({ kind: 'assign', assignment: { ...assignment, leader: null } });
+    return null;
+  }
+  if (step.kind === 'restart') {
+    const fields = { topic: id.topic, partition: id.index, logEnd: partition.logEnd, tieredEnd: step.at.end };
+    sink.log('warn', 'quarantining a log that lacks tiered records, and continuing at the tiered end', fields);
+  }
+  // An import copies the markers from its source again.
+  const holdsWrites = mayLackMarkers(record, tier) && partition.settings.importing === undefined;
+  partition.writesHeld = holdsWrites ? { term: assignment.term, reason: AWAITS_MARKERS } : null;
+  replica.input({ kind: 'assign', assignment: step.kind === 'restart' ? { ...assignment, restartAt: step.at } : assignment });
+  if (holdsWrites) void endSpanningTransactions(partition, tier, clock);
+  return null;
+}
