@@ -154,6 +154,8 @@ export class Partition {
   #wantedLogStart = 0;
   #toldVotersEnd = 0;
   #tier: PartitionTier | null = null;
+  /** The leadership in which nothing may be written yet; 0: none. */
+  #heldTerm = 0;
 
   constructor(
     id: PartitionId,
@@ -280,6 +282,20 @@ export class Partition {
   /** While a backup holds it, no record may be removed. */
   get isHeld(): boolean {
     return this.#hooks.isHeld?.(this.id) === true;
+  }
+
+  /** True while a new leader writes the markers that its log has lost above the tiered end. */
+  get awaitsMarkers(): boolean {
+    return this.#heldTerm !== 0 && this.#heldTerm === this.#leading?.term;
+  }
+
+  holdWrites(term: Term): void {
+    this.#heldTerm = term;
+  }
+
+  releaseWrites(): void {
+    this.#heldTerm = 0;
+    this.#import.abortOpenTransactions();
   }
 
   onHoldReleased(): void {

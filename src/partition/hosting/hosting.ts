@@ -57,6 +57,7 @@ import { quorumStart } from '../quorum/quorum-start.ts';
 import { forceVoters, resetStep, resetTerm } from '../recovery/reset-quorum.ts';
 import { isRunning, nextState, OPENING } from './replica-stage.ts';
 import type { Activity, Outage, ReplicaEvent, ReplicaStage, ReplicaState } from './replica-stage.ts';
+import { appointTiered } from '../tier/tiered-leader.ts';
 import { Traffic } from '../traffic.ts';
 import { UncheckedLogs } from './unchecked-logs.ts';
 import { WithheldTopics } from './withheld-topics.ts';
@@ -346,6 +347,7 @@ export class Hosting {
     else for (const entry of idle) this.#assign(entry, image);
     for (const change of changes) this.#removeUnassigned(change, released);
     if (previous === null) this.#deleteOrphans(image);
+    else if (previous.tiers !== image.tiers) this.#assignListed(previous, image);
   }
 
   /**
@@ -668,13 +670,27 @@ export class Hosting {
     if (floor !== undefined) partition.replica.input({ kind: 'election-floor', position: floor });
     if (record.replication === 'isr') {
       const required = commitIsrSize(image, record, partition.settings.minInsyncReplicas ?? 1);
-      const assignment = assignmentOf(record, image, required);
-      partition.replica.input({
-        kind: 'assign',
-        // The controller may have compared the wrong replicas if it lacked metadata that this node had.
-        assignment:
-          this.#options.metadataTruncated?.() === true ? { ...assignment, uncomparedTerm: ALL_TERMS } : assignment,
-      });
+      const known = assignmentOf(record, image, required);
+      // The controller may have compared the wrong replicas if it lacked metadata that this node had.
+      const assignment = this.#options.metadataTruncated?.() === true ? { ...known, uncomparedTerm: ALL_TERMS } : known;
+      const tier = this.#beginsToLead(record, partition) ? partitionTier(image, record.topicId, record.index) : null;
+      if (tier === null) return partition.replica.input({ kind: 'assign', assignment });
+      const { deferral, sink } = this.#options;
+      const failure = appointTiered(partition, { record, tier, assignment }, { clock: deferral.clock, sink });
+      if (failure !== null) this.#stop(entry, partition, 'behind-tier', failure);
+    }
+  }
+
+  #beginsToLead({ leaderIncarnation, leaderTerm }: PartitionRecord, { leading, replica }: Partition): boolean {
+    return leaderIncarnation === this.#options.incarnation && leading?.term !== leaderTerm && replica.term <= leaderTerm;
+  }
+
+  /** The end of `needsListing` changes no partition record. */
+  #assignListed(previous: MetadataImage, image: MetadataImage): void {
+    for (const { before, after } of tierChanges(previous, image)) {
+      if (before?.needsListing !== true || after?.needsListing === true) continue;
+      const entry = this.#entries.get(partitionGroup(before.topicId, before.partition));
+      if (entry !== undefined) this.#assign(entry, image);
     }
   }
 

@@ -30,6 +30,8 @@ const STAGE_OF_CAUSE = {
   'log-failed': 'failed',
   /** Its committed records differ from its leader's. */
   conflict: 'failed',
+  /** It was elected cleanly, and lacks records that are in the store. */
+  'behind-tier': 'failed',
 } as const;
 
 /** Why a replica is blocked or failed. */

@@ -7,13 +7,14 @@ import type { GroupId } from '../../../raft/index.ts';
 import { describeFailure } from '../../../storage/index.ts';
 import type { Clock, LogFailure, Timer } from '../../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportFailedReplicas } from '../../cluster/controller/index.ts';
-import { isOfflineReplica } from '../../cluster/metadata/index.ts';
+import { isOfflineReplica, partitionTier } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
 import type { Hosting, RecoveringReplica } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
 import type { Outage } from '../hosting/replica-stage.ts';
+import { holdsTieredEnd } from '../tier/tiered-end.ts';
 import { offlineReport, positionReport } from './log-report.ts';
 import { needsReport, nextRetryAt, recoveryStep } from './recovery-step.ts';
 import type { Situation } from './recovery-step.ts';
@@ -120,7 +121,7 @@ export class FailedReplicas {
     for (const replica of this.#ports.hosting.recovering()) {
       const situation = this.#situation(replica);
       const { outage, isReopening } = replica.state;
-      if (needsReport(situation)) reports.push(reportOf(replica));
+      if (needsReport(situation)) reports.push(reportOf(replica, situation.image));
       if (outage !== null && !isReopening) this.#recover(replica.partition, situation, outage);
     }
     for (const record of this.#unreportedWithheld().slice(0, WITHHELD_REPORTS_MAX)) {
@@ -175,10 +176,13 @@ export class FailedReplicas {
   }
 }
 
-function reportOf({ record: { topicId, index, version }, state, partition: { replica } }: RecoveringReplica): Report {
+function reportOf({ record: { topicId, index, version }, state, partition: { replica } }: RecoveringReplica, image: MetadataImage): Report {
   const place = { topicId, partition: index, version };
   if (state.stage === 'failed') return place;
   const { log, core } = replica;
   if (state.stage === 'blocked') return { ...place, log: offlineReport(log.lossy) };
-  return { ...place, log: positionReport(log, core.log.terms.at(-1)?.term ?? core.log.startTerm, core.matched) };
+  const report = positionReport(log, core.log.terms.at(-1)?.term ?? core.log.startTerm, core.matched);
+  const tier = partitionTier(image, topicId, index);
+  // Otherwise a partition's only replica would be elected, and fail, again and again.
+  return { ...place, log: tier === null || holdsTieredEnd(core, tier) ? report : { ...report, lossy: true } };
 }

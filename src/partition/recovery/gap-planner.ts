@@ -5,7 +5,7 @@
 import type { Voter } from '../../../raft/index.ts';
 import { readBatchHeader, readControlBatch } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
-import type { Gap } from '../../cluster/metadata/index.ts';
+import type { Gap, SpanningTransaction } from '../../cluster/metadata/index.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import { endsSpan, extendSpan } from './transaction-spans.ts';
 import type { TransactionSpan } from './transaction-spans.ts';
@@ -39,6 +39,8 @@ interface Stretch {
   last: LastBatch;
   /** Only other replicas have its batches. They are aborted or outdated, so an abort loses nothing. */
   readonly isCompacted?: true;
+  /** Its transaction began below the tiered end, and the metadata has this outcome. */
+  readonly tiered?: Outcome;
   /** The holes between it and its producer's next batch. */
   readonly rooms: Room[];
   /** Set if that batch is no marker. */
@@ -85,6 +87,14 @@ export class GapPlanner {
     this.#open.set(producerId, [...stretches, { span, last, isCompacted: true, rooms: [], next: null, marker: null }]);
   }
 
+  /** Call it first, and continue with the batch at the tiered end. */
+  addSpanning({ producerId, producerEpoch, firstOffset, committed }: SpanningTransaction): void {
+    const span = { producerId, first: firstOffset, last: firstOffset, records: 0 };
+    const last = { producerId, producerEpoch, baseOffset: firstOffset, lastOffsetDelta: 0, term: 0 };
+    const tiered = committed ? 'committed' : 'aborted';
+    this.#open.set(producerId, [{ span, last, tiered, rooms: [], next: null, marker: null }]);
+  }
+
   addHole(base: number, end: number, term: number): void {
     const room = { base, end, term };
     this.#rooms.push(room);
@@ -125,16 +135,16 @@ export class GapPlanner {
     const withheld: TransactionSpan[] = [];
     // The earliest deadline chooses first, which finds a place for every marker if there is one.
     const deadline = ({ rooms }: Stretch): number => rooms.at(-1)?.end ?? 0;
-    const rank = ({ isCompacted }: Stretch): number => Number(isCompacted === true);
+    const rank = ({ isCompacted, tiered }: Stretch): number => (tiered === undefined ? Number(isCompacted === true) : -1);
     for (const stretch of this.#interrupted.toSorted((a, b) => rank(a) - rank(b) || deadline(a) - deadline(b))) {
       const { span, last, next, marker } = stretch;
       const { producerId, producerEpoch } = last;
-      const recorded = known?.outcomeAt(producerId, span.first) ?? null;
+      const recorded = stretch.tiered ?? known?.outcomeAt(producerId, span.first) ?? null;
       if (recorded === null && this.#isProvenCommitted(stretch)) continue;
       if (recorded === null && span.records > 0) withheld.push(span);
       const outcome = (stretch.isCompacted ? null : recorded) ?? 'aborted';
       const following =
-        next !== null && recorded !== null ? known?.outcomeAt(producerId, next.span.first) : marker?.outcome;
+        next !== null && recorded !== null && stretch.tiered === undefined ? known?.outcomeAt(producerId, next.span.first) : marker?.outcome;
       if (outcome === 'open' || outcome === following) continue;
       const room = stretch.rooms.find(({ base, end }) => base < end) ?? this.#giveUp(last);
       const written = { producerId, producerEpoch, committed: outcome === 'committed' };

@@ -160,6 +160,8 @@ export class GapRecovery {
     if ('kind' in damage) return damage;
     if (partition.leading?.term !== term) return changed();
     if (damage.holes.length === 0) return noLoss(self.node);
+    const tieredEnd = partition.tier?.tieredEnd ?? 0;
+    if (damage.holes.some(({ base }) => base < tieredEnd)) return refused(503, inTheStore(tieredEnd));
     const isAllowed = ({ base, end }: Hole): boolean =>
       request.within?.some(({ firstOffset, endOffset }) => firstOffset <= base && end <= endOffset) !== false;
     if (!damage.holes.every(isAllowed)) return refused(409, 'other offsets are damaged too: nothing was given up');
@@ -314,6 +316,11 @@ function previewOf(hasUnproven: boolean, offers: readonly (readonly [NodeId, Unp
 function intactElsewhere(leader: NodeId, nodes: readonly NodeId[]): string {
   const copies = `the damaged records are intact on node ${nodes.join(', ')}, so nothing was given up`;
   return `${copies}, but node ${leader} cannot store them: move its replica to another node, or stop it and remove the log directory`;
+}
+
+function inTheStore(tieredEnd: number): string {
+  const plan = 'the leader deletes its damaged copy once it has checked them';
+  return `the offsets below ${tieredEnd} are in the store, and ${plan}: nothing was given up, retry`;
 }
 
 function noLoss(leader: NodeId): LossOutcome {

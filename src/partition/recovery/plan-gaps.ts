@@ -47,9 +47,10 @@ async function readAround<T>(
   foreign: readonly LastBatch[],
   finish: (planner: GapPlanner) => T,
 ): Promise<T | null> {
-  const { leading, replica } = partition;
+  const { leading, replica, tier } = partition;
   const { log } = replica;
   const planner = new GapPlanner(partition.id.index);
+  for (const each of tier !== null && tier.tieredEnd >= log.logStart ? tier.spanning : []) planner.addSpanning(each);
   const ahead = holes.toReversed();
   const isKept = ({ baseOffset }: LastBatch): boolean =>
     baseOffset >= log.logStart &&
@@ -62,7 +63,7 @@ async function readAround<T>(
   // Retention gives up only the first holes.
   const kept = log.integrity.holes.find(({ base }) => base >= (holes.at(-1)?.end ?? 0));
   const readEnd = (): Offset => kept?.base ?? log.logEnd;
-  for (let at: number = log.logStart; at < readEnd() && (ahead.length > 0 || planner.needsMore);) {
+  for (let at = Math.max(log.logStart, tier?.tieredEnd ?? 0); at < readEnd() && (ahead.length > 0 || planner.needsMore);) {
     addForeignBelow(at);
     const hole = ahead.at(-1);
     if (hole !== undefined && hole.end <= at) ahead.pop();

@@ -78,6 +78,8 @@ export function recoveryStep(situation: Situation, { cause, since }: Outage): Re
       return { action: 'reopen', notBefore: hasLeader ? since : since + STEP_ASIDE_MS_MAX };
     case 'conflict':
       return { action: 'wait', advice: ADVICE.conflict };
+    case 'behind-tier':
+      return { action: 'reopen' };
     case 'log-failed': {
       if (record.replicas.length === 1) return { action: 'wait', advice: ADVICE.alone };
       if (isQuorum) {

@@ -17,8 +17,6 @@ import { markerBatch } from '../writes/partition-writes.ts';
 const READ_BYTES = byteCount(1 << 20);
 const RETRY_MS = 500;
 
-export const AWAITS_MARKERS = 'the leader is ending transactions whose markers were lost';
-
 /** Call it for a new leader whose writes are held. It releases them once its log has all the markers. */
 export async function endSpanningTransactions(partition: Partition, tier: PartitionTier, clock: Clock): Promise<void> {
   const { leading, producers } = partition;

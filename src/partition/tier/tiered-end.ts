@@ -4,10 +4,8 @@
  */
 import { lastPosition, offset, term, termBefore } from '../../../raft/index.ts';
 import type { CoreState, LogPosition } from '../../../raft/index.ts';
-import { lastLossTerm, tierTermAt } from '../../cluster/metadata/index.ts';
+import { lastLossTerm } from '../../cluster/metadata/index.ts';
 import type { Partition as PartitionRecord, PartitionTier } from '../../cluster/metadata/index.ts';
-
-type LogView = CoreState['log'];
 
 export type LeaderStep =
   | { readonly kind: 'lead' }
@@ -16,35 +14,40 @@ export type LeaderStep =
   | { readonly kind: 'restart'; readonly at: LogPosition }
   | { readonly kind: 'fail'; readonly reason: string };
 
-export function leaderStep(record: PartitionRecord, tier: PartitionTier, log: LogView): LeaderStep {
-  if (tier.needsListing === true) return { kind: 'await-listing' };
-  if (holdsTieredEnd(log, tier)) return { kind: 'lead' };
+export function leaderStep(record: PartitionRecord, tier: PartitionTier, core: CoreState): LeaderStep {
+  const { log } = core;
+  if (tier.needsListing) return { kind: 'await-listing' };
+  if (holdsTieredEnd(core, tier)) return { kind: 'lead' };
   const end = offset(tier.tieredEnd);
-  if (isLossAccepted(record, log))
-    return { kind: 'restart', at: { end, term: term(tierTermAt(tier, end - 1) ?? lastPosition(log).term) } };
-  const found = log.end < end ? `ends at offset ${log.end}` : `has term ${termBefore(log, end)} before that offset`;
+  if (isLossAccepted(record, core))
+    return { kind: 'restart', at: { end, term: term(lastTieredTerm(tier) || lastPosition(log).term) } };
+  const found = log.end < end ? `ends at offset ${log.end}` : `has term ${termBefore(core, end)} before that offset`;
   return { kind: 'fail', reason: `the offsets below ${end} are committed and tiered, but its log ${found}` };
 }
 
+/** 0: unknown. */
+const lastTieredTerm = ({ terms }: PartitionTier): number => terms.at(-1)?.term ?? 0;
+
 /** A log is trimmed only where it is committed, so one that starts at or above the tiered end agrees with the store. */
-export function holdsTieredEnd(log: LogView, tier: PartitionTier): boolean {
+export function holdsTieredEnd(core: CoreState, tier: PartitionTier): boolean {
+  const { log } = core;
   const end = offset(tier.tieredEnd);
   if (end <= log.start) return true;
   if (end > log.end) return false;
-  const expected = tierTermAt(tier, end - 1);
-  return expected === null || termBefore(log, end) === expected;
+  const expected = lastTieredTerm(tier);
+  return expected === 0 || termBefore(core, end) === expected;
 }
 
 /**
  * Whether an unclean election or a term jump came after the log's last term. The current election cannot tell: an unclean leader
  * that crashes before it has restarted its log is then elected cleanly. An uncompared election accepts no loss.
  */
-function isLossAccepted({ lossTerms = [], uncleanTerm, uncomparedTerm }: PartitionRecord, log: LogView): boolean {
+function isLossAccepted({ lossTerms = [], uncleanTerm, uncomparedTerm }: PartitionRecord, { log }: CoreState): boolean {
   const newest = log.terms.at(-1)?.term ?? log.startTerm;
   return (uncleanTerm ?? 0) > newest || lossTerms.some((each) => each > newest && each !== uncomparedTerm);
 }
 
 /** The markers of the spanning transactions were committed before the upload, so only a later loss can remove them. */
 export function mayLackMarkers(record: PartitionRecord, tier: PartitionTier): boolean {
-  return tier.spanning.length > 0 && (lastLossTerm(record) ?? 0) > (tierTermAt(tier, tier.tieredEnd - 1) ?? 0);
+  return tier.spanning.length > 0 && (lastLossTerm(record) ?? 0) > lastTieredTerm(tier);
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../../storage/index.ts';
 import type { Partition as PartitionRecord, PartitionTier } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Partition } from '../partition.ts';
-import { AWAITS_MARKERS, endSpanningTransactions } from './spanning-markers.ts';
+import { endSpanningTransactions } from './spanning-markers.ts';
 import { leaderStep, mayLackMarkers } from './tiered-end.ts';
 
 export interface TieredAppointment {
@@ -20,7 +20,7 @@ export function appointTiered(
   { clock, sink }: { readonly clock: Clock; readonly sink: LogSink },
 ): string | null {
   const { replica, id } = partition;
-  const step = leaderStep(record, tier, replica.core.log);
+  const step = leaderStep(record, tier, replica.core);
   if (step.kind === 'fail') return step.reason;
   if (step.kind === 'await-listing') {
     replica.input({ kind: 'assign', assignment: { ...assignment, leader: null } });
@@ -32,7 +32,7 @@ export function appointTiered(
   }
   // An import copies the markers from its source again.
   const holdsWrites = mayLackMarkers(record, tier) && partition.settings.importing === undefined;
-  partition.writesHeld = holdsWrites ? { term: assignment.term, reason: AWAITS_MARKERS } : null;
+  if (holdsWrites) partition.holdWrites(assignment.term);
   replica.input({ kind: 'assign', assignment: step.kind === 'restart' ? { ...assignment, restartAt: step.at } : assignment });
   if (holdsWrites) void endSpanningTransactions(partition, tier, clock);
   return null;

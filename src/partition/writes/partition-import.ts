@@ -95,6 +95,7 @@ export class PartitionImport {
     partition.producers.whenReady(() => {
       if (partition.leading === null || partition.settings.importing !== undefined || partition.producers.failed)
         return;
+      if (partition.awaitsMarkers) return;
       const markers = this.#markers(null);
       this.isAbortPending = markers.length > 0 && partition.replica.propose(markers).kind !== 'appended';
     });

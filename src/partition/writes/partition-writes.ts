@@ -57,6 +57,7 @@ export interface WrittenPartition {
   readonly producers: ProducerTracker;
   readonly traffic: TopicTraffic;
   readonly queueHooks: QueueHooks | null;
+  readonly awaitsMarkers: boolean;
   notServing(): PartitionRefusal;
 }
 
@@ -369,6 +370,8 @@ export class PartitionWrites {
       if (isr < required) return { kind: 'not-enough-replicas', isr, required };
     }
     if (producers.blockedBy !== null) return { kind: 'storage', reason: producers.blockedBy };
+    if (this.#partition.awaitsMarkers)
+      return { kind: 'storage', reason: 'the leader is ending transactions whose markers were lost' };
     return producers.failed ? { kind: 'storage', reason: 'cannot read the producer state' } : null;
   }
 

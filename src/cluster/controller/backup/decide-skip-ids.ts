@@ -1,6 +1,6 @@
 /** Moves every counter past the values that lost metadata may have given out. See `id-margins.ts`. */
 import { term } from '../../../../raft/index.ts';
-import { ID_MARGINS, queueMode, skipSchemaIds, subscriptionsOf } from '../../metadata/index.ts';
+import { ID_MARGINS, queueMode, skipSchemaIds, subscriptionsOf, unchangedTier } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
 import type { InternalEntry } from '../commands/entry.ts';
@@ -18,7 +18,8 @@ export function decideSkipIds(image: MetadataImage): Decision<null> {
   const topics = [...image.topicsById.values()];
   const records = [
     ...producerIdRecords(image, image.nextProducerId + ID_MARGINS.producerId),
-    ...topics.flatMap(({ partitions }) => partitions.flatMap(skipTerms)),
+    ...topics.flatMap(({ partitions }) => partitions.flatMap((partition) => skipTerms(partition))),
+    ...[...image.tiers.partitions.values()].map((tier) => ({ ...unchangedTier(tier), needsListing: true })),
     skipSchemaIds(image.schemas),
     ...topics.flatMap(skipGenerations),
   ];
@@ -33,10 +34,10 @@ export function producerIdRecords(image: MetadataImage, next: number): readonly 
 }
 
 /** The terms of a quorum partition come from its own elections. */
-function skipTerms(partition: Partition): readonly MetadataRecord[] {
+export function skipTerms(partition: Partition, usedTerm: number = partition.leaderTerm): readonly MetadataRecord[] {
   if (partition.replication === 'quorum') return [];
-  const { topicId, index, version, leader, leaderIncarnation, leaderTerm } = partition;
-  const leadership = { leader, leaderIncarnation, leaderTerm: term(leaderTerm + ID_MARGINS.term), unclean: false };
+  const { topicId, index, version, leader, leaderIncarnation } = partition;
+  const leadership = { leader, leaderIncarnation, leaderTerm: term(usedTerm + ID_MARGINS.term), unclean: false };
   const unchanged = { replicas: null, isr: null, elr: null, lossy: null };
   return [{ kind: 'partition-changed', topicId, partition: index, version: version + 1, ...unchanged, leadership }];
 }

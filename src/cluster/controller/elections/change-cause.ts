@@ -19,6 +19,7 @@ const REASONS: Readonly<Partial<Record<Command['kind'], string>>> = {
   'report-quorum-voters': 'reassignment',
   'finish-import': 'restore-finished',
   'skip-ids': 'terms-skipped',
+  'adopt-tier-ranges': 'terms-skipped',
   'begin-rescue': 'rescue',
   'advance-rescue': 'rescue',
   'elect-lossy': 'election-wait-expired',

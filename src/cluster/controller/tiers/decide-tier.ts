@@ -8,6 +8,7 @@ import type {
   TierChanged,
   TierRange,
 } from '../../metadata/index.ts';
+import { skipTerms } from '../backup/decide-skip-ids.ts';
 import { reportedPartition } from '../commands/decide-reports.ts';
 import type { Decision } from '../commands/decision.ts';
 import type { BrokerEntry, Fields } from '../commands/entry.ts';
@@ -59,6 +60,8 @@ export interface AdoptTierRanges extends TierLeader {
   readonly ranges: readonly TierRange[];
   /** From the newest index. A lower one than the recorded one is ignored. */
   readonly logStart: number;
+  /** Of the newest index; 0 without one. The partition continues in a higher term. */
+  readonly uploaderTerm: number;
   readonly terms: readonly TermStart[];
   readonly spanning: readonly SpanningTransaction[];
 }
@@ -124,8 +127,8 @@ export const REPLACE_TIER_INDEX: BrokerEntry<ReplaceTierIndex, TierAnswer> = {
 
 export const ADOPT_TIER_RANGES: BrokerEntry<AdoptTierRanges, TierAnswer> = {
   sender: 'broker',
-  fields: () => ({ ...leader(), ranges: is.list(range()), logStart: is.natural, terms: terms(), spanning: spanning() }),
-  decide: (image, command) => decideChange(image, command, (tier) => adopted(tier, command)),
+  fields: () => ({ ...leader(), ranges: is.list(range()), logStart: is.natural, uploaderTerm: is.natural, terms: terms(), spanning: spanning() }),
+  decide: decideAdoption,
 };
 
 export const RAISE_LOG_START: BrokerEntry<RaiseLogStart, TierAnswer> = {
@@ -162,6 +165,16 @@ function decideChange(
   const fault =
     refuseMalformed(after) ?? (command.kind === 'record-upload' ? refuseTierGrowth(image, tier, after) : null);
   return fault === null ? { records: [record], answer: done({ end: image.end + 1 }) } : refused(fault);
+}
+
+/** The lost metadata may have given out more terms than the jump has skipped. */
+function decideAdoption(image: MetadataImage, command: AdoptTierRanges): Decision<TierAnswer> {
+  const decision = decideChange(image, command, (tier) => adopted(tier, command));
+  const partition = image.topicsById.get(command.topicId)?.partitions[command.partition];
+  if (decision.records.length === 0 || partition === undefined || command.uploaderTerm < partition.leaderTerm)
+    return decision;
+  const records = [...decision.records, ...skipTerms(partition, command.uploaderTerm)];
+  return { records, answer: done({ end: image.end + records.length }) };
 }
 
 function ledTier(image: MetadataImage, command: TierLeader): PartitionTier | Refusal {

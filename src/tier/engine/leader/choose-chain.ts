@@ -1,0 +1,88 @@
+/**
+ * Chooses which of the store's uploads above the tiered end continue a partition's history. Pure.
+ *
+ * An upload that was never recorded can belong to a history that an unclean election has ended. Each leader continues at the
+ * recorded end, so the upload of the highest term, and then of the highest starting point, includes everything that was recorded.
+ */
+import { offset, termBefore } from '../../../../raft/index.ts';
+import type { CoreState } from '../../../../raft/index.ts';
+import type { AdoptTierRanges } from '../../../cluster/controller/index.ts';
+import { rangeAt } from '../../../cluster/metadata/index.ts';
+import type { PartitionTier } from '../../../cluster/metadata/index.ts';
+import { INDEX_BYTES_MAX } from '../../format/index.ts';
+import type { ObjectName } from '../../format/index.ts';
+import type { Upload } from './listed-uploads.ts';
+
+export type Adoption = Pick<AdoptTierRanges, 'ranges' | 'logStart' | 'uploaderTerm' | 'terms' | 'spanning'>;
+
+const NOTHING: Adoption = { ranges: [], logStart: 0, uploaderTerm: 0, terms: [], spanning: [] };
+
+const newestFirst = (a: Upload, b: Upload): number =>
+  b.uploaderTerm - a.uploaderTerm || b.from - a.from || b.range.end - a.range.end;
+
+export function chooseChain(uploads: readonly Upload[], tier: PartitionTier, core: CoreState): Adoption {
+  const candidates = uploads.filter((each) => agreesWithTier(each, tier) && agreesWithLog(each, core)).sort(newestFirst);
+  const byDigest = new Map(uploads.map((each) => [each.range.indexDigest, each]));
+  for (const newest of candidates) {
+    const logStart = Math.max(tier.logStart, newest.logStart);
+    const chain = chainOf(newest, { byDigest, candidates, tier, logStart });
+    if (chain === null) continue;
+    const { uploaderTerm, spanning } = newest;
+    const terms = chain.flatMap((each) => each.terms);
+    return { ranges: chain.map(({ range }) => range), logStart, uploaderTerm, terms, spanning };
+  }
+  return NOTHING;
+}
+
+function agreesWithTier({ uploaderTerm, terms }: Upload, tier: PartitionTier): boolean {
+  const recorded = tier.terms.at(-1)?.term ?? 0;
+  const own = terms.findLast(({ start }) => start < tier.tieredEnd)?.term ?? recorded;
+  return recorded === 0 || (uploaderTerm >= recorded && own === recorded);
+}
+
+/** Records of a later term within its offsets show that its history has ended. A log that already leads cannot start again. */
+function agreesWithLog({ uploaderTerm, range, terms }: Upload, core: CoreState): boolean {
+  const { log, role } = core;
+  if (range.end <= log.start) return true;
+  const own = termBefore(core, offset(Math.min(range.end, log.end)));
+  return role.kind === 'leader' ? range.end <= log.end && own === terms.at(-1)?.term : own <= uploaderTerm;
+}
+
+interface Search {
+  readonly byDigest: ReadonlyMap<string, Upload>;
+  /** Newest first. */
+  readonly candidates: readonly Upload[];
+  readonly tier: PartitionTier;
+  readonly logStart: number;
+}
+
+/** Oldest first. Null if it does not join the recorded ranges. */
+function chainOf(newest: Upload, { byDigest, candidates, tier, logStart }: Search): readonly Upload[] | null {
+  const chain = [newest];
+  let oldest = newest;
+  while (oldest.range.base > Math.max(logStart, tier.tieredEnd)) {
+    const { previous } = oldest;
+    if (previous === null) return null;
+    const next = oldest;
+    const earlier = (): Upload | undefined => candidates.find(({ range }) => range.end < previous.end);
+    oldest = byDigest.get(previous.digest) ?? unreadable(previous, earlier(), next, tier);
+    chain.push(oldest);
+  }
+  const { base } = oldest.range;
+  return base <= logStart || base === (rangeAt(tier, base)?.base ?? tier.tieredEnd) ? chain.reverse() : null;
+}
+
+/**
+ * Stands for an index of which both copies are lost, from the end of the newest readable one before it. Readers wait there as at any
+ * damaged object, and the later ranges are kept.
+ */
+function unreadable(name: ObjectName, earlier: Upload | undefined, next: Upload, tier: PartitionTier): Upload {
+  const base = earlier?.range.end ?? Math.max(tier.tieredEnd, Math.min(next.logStart, name.end - 1));
+  const term = (earlier ?? tier).terms.at(-1)?.term ?? 0;
+  return {
+    ...next,
+    previous: earlier === undefined ? null : { end: base, digest: earlier.range.indexDigest },
+    terms: [{ term, start: base }],
+    range: { ...next.range, base, end: name.end, indexDigest: name.digest, indexBytes: INDEX_BYTES_MAX, bytes: 0 },
+  };
+}

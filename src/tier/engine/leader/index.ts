@@ -1,0 +1,127 @@
+/**
+ * After a loss of metadata, has the controller record the uploads that only the store still knows. Until then the appointed
+ * replica does not lead. A leader whose log starts above the tiered end keeps looking for them.
+ */
+import { millis } from '../../../../raft/index.ts';
+import { partitionTier } from '../../../cluster/metadata/index.ts';
+import type { PartitionTier } from '../../../cluster/metadata/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import { describeStoreError, isStoreError, Periodic, RetryDelay, sleep } from '../../../platform/ports/index.ts';
+import type { TierProblem } from '../../status.ts';
+import type { TierContext, TierPart } from '../context.ts';
+import { chooseChain } from './choose-chain.ts';
+import { ListedUploads } from './listed-uploads.ts';
+import { hasMissingOffsets } from './may-upload.ts';
+
+export { mayUpload } from './may-upload.ts';
+
+const CHECK_MS = 500;
+const COMMAND_MS = millis(10_000);
+/** While offsets are missing, the pause between listings grows to this. */
+const LISTING_PAUSE_MS_MAX = 600_000;
+
+interface Task {
+  readonly tier: PartitionTier;
+  readonly leaderTerm: number;
+}
+
+export class TierAdoption implements TierPart {
+  readonly #context: TierContext;
+  readonly #checks: Periodic;
+  readonly #running = new Set<Partition>();
+  readonly #wakers = new Set<() => void>();
+
+  constructor(context: TierContext) {
+    this.#context = context;
+    this.#checks = new Periodic(context.host.options.ports.clock, CHECK_MS, () => this.#check());
+  }
+
+  reconcile(): void {
+    if (this.#context.host.image().tiers.partitions.size > 0) this.#checks.start();
+    else this.#checks.pause();
+  }
+
+  close(): void {
+    this.#checks.stop();
+    for (const wake of this.#wakers) wake();
+  }
+
+  #check(): void {
+    for (const partition of this.#context.host.hosting.all()) {
+      const task = partition.tier === null || this.#running.has(partition) ? null : this.#taskOf(partition);
+      if (task !== null) void this.#run(partition, task);
+    }
+  }
+
+  #taskOf(partition: Partition): Task | null {
+    const { host } = this.#context;
+    const { topicId, index } = partition.id;
+    const tier = partitionTier(host.image(), topicId, index);
+    if (tier === null || !(tier.needsListing || (partition.leading !== null && hasMissingOffsets(partition)))) return null;
+    const record = host.image().topicsById.get(topicId)?.partitions[index];
+    const isRunning = !this.#checks.isStopped && host.hosting.partition(topicId, index) === partition && partition.failed === null;
+    return isRunning && record?.leader === host.options.config.node ? { tier, leaderTerm: record.leaderTerm } : null;
+  }
+
+  async #run(partition: Partition, first: Task): Promise<void> {
+    const { host, store, problems } = this.#context;
+    const { clock, crypto } = host.options.ports;
+    const uploads = new ListedUploads({ store: store.checks, crypto }, first.tier);
+    const key = `leader/${first.tier.tierId}/${first.tier.partition}`;
+    const delay = new RetryDelay(CHECK_MS, LISTING_PAUSE_MS_MAX);
+    let listAt = 0;
+    this.#running.add(partition);
+    for (let task: Task | null = first; task?.tier.tierId === first.tier.tierId; task = this.#taskOf(partition)) {
+      if (task.tier.needsListing || clock.now() >= listAt) {
+        const obstacle = await this.#adopt(partition, task, uploads);
+        if (!task.tier.needsListing) listAt = clock.now() + delay.nextMs();
+        const problem = this.#problemOf(partition, obstacle);
+        if (problem === null) problems.clear(key);
+        else problems.report(key, { ...problem, topic: partition.id.topic, partition: partition.id.index });
+      }
+      if (!this.#checks.isStopped) await sleep(clock, CHECK_MS, this.#wakers);
+    }
+    problems.clear(key);
+    this.#running.delete(partition);
+  }
+
+  /** Resolves to what kept it from finishing, or null. */
+  async #adopt(partition: Partition, { tier, leaderTerm }: Task, uploads: ListedUploads): Promise<string | null> {
+    const { host } = this.#context;
+    const found = await uploads.above(tier.tieredEnd).catch((error: unknown) => {
+      if (isStoreError(error)) return describeStoreError(error);
+      throw error;
+    });
+    if (typeof found === 'string') return found;
+    const adoption = chooseChain(found, tier, partition.replica.core);
+    if (adoption.ranges.length === 0 && !tier.needsListing) return null;
+    const { topicId, tierId } = tier;
+    const command = { kind: 'adopt-tier-ranges', topicId, partition: tier.partition, tierId, leaderTerm } as const;
+    const outcome = await host.client.ask({ ...command, ...adoption }, COMMAND_MS, 'repeatable');
+    if (outcome.kind !== 'answer') return 'the controller did not respond';
+    const { answer } = outcome;
+    if (answer.kind === 'refused') return answer.refusal.message;
+    const tieredEnd = adoption.ranges.at(-1)?.end;
+    const fields = { topic: partition.id.topic, partition: tier.partition, from: tier.tieredEnd, tieredEnd };
+    if (tieredEnd !== undefined) host.options.ports.log.log('warn', 'recorded uploads that the metadata lacked', fields);
+    await host.untilApplied(({ end }) => end >= answer.value.end, COMMAND_MS);
+    return null;
+  }
+
+  #problemOf(partition: Partition, obstacle: string | null): Pick<TierProblem, 'kind' | 'message' | 'next'> | null {
+    const tier = this.#taskOf(partition)?.tier;
+    if (tier === undefined || (tier.needsListing && obstacle === null)) return null;
+    if (tier.needsListing)
+      return {
+        kind: 'awaiting-listing',
+        message: `metadata may have been lost, so the partition serves only after the store has been listed: ${obstacle}`,
+        next: 'make the store reachable; if it is gone for good, turn tiering off for the topic',
+      };
+    const { localStart } = partition;
+    return {
+      kind: 'missing-offsets',
+      message: `offsets ${tier.tieredEnd} to ${localStart - 1} are neither on disk nor in the store, so their readers wait and uploads have stopped`,
+      next: `put their objects back. If they were deleted on purpose or are lost, delete the records before offset ${localStart}`,
+    };
+  }
+}
