@@ -4808,6 +4808,9 @@ export namespace flotilla {
             /** RescuedPartition needsRepair. */
             needsRepair: boolean;
 
+            /** RescuedPartition tieredEnd. */
+            tieredEnd: number;
+
             /**
              * Encodes the specified RescuedPartition message. Does not implicitly {@link flotilla.metadata.RescuedPartition.verify|verify} messages.
              * @param message RescuedPartition message or plain object to encode
@@ -4864,6 +4867,9 @@ export namespace flotilla {
 
                 /** RescuedPartition needsRepair */
                 needsRepair?: (boolean|null);
+
+                /** RescuedPartition tieredEnd */
+                tieredEnd?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

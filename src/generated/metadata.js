@@ -7016,6 +7016,7 @@ export const flotilla = $root.flotilla = (() => {
             RescuedPartition.prototype.term = 0;
             RescuedPartition.prototype.needsElection = false;
             RescuedPartition.prototype.needsRepair = false;
+            RescuedPartition.prototype.tieredEnd = 0;
             RescuedPartition.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -7046,6 +7047,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 10, wireType 0 =*/80).bool(message.needsElection);
                 if (message.needsRepair != null && $Object.hasOwnProperty.call(message, "needsRepair") && message.needsRepair !== false)
                     writer.uint32(/* id 11, wireType 0 =*/88).bool(message.needsRepair);
+                if (message.tieredEnd != null && $Object.hasOwnProperty.call(message, "tieredEnd") && (typeof message.tieredEnd === "object" ? message.tieredEnd.low || message.tieredEnd.high : message.tieredEnd !== 0))
+                    writer.uint32(/* id 12, wireType 0 =*/96).uint64(message.tieredEnd);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7174,6 +7177,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.needsRepair = value;
                             else
                                 delete message.needsRepair;
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.tieredEnd = value;
+                            else
+                                delete message.tieredEnd;
                             continue;
                         }
                     }

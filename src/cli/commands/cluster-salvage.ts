@@ -66,9 +66,13 @@ function doubtsText({ logs }: SalvageReport): readonly string[] {
     .filter((log) => log.unproven.length > 0)
     .map((log) => `  ${log.topic}-${log.partition}: ${log.unproven.map(offsetsText).join(', ')}`);
   const foreign = logs.flatMap(({ foreignFiles }) => foreignFiles.map((path) => `  ${path}`));
+  const tiered = logs.flatMap(({ topic, partition, tieredEnd = 0 }) =>
+    tieredEnd === 0 ? [] : `  ${topic}-${partition}: below ${tieredEnd}`,
+  );
   const section = (title: string, lines: readonly string[]): readonly string[] =>
     lines.length === 0 ? [] : [[title, ...lines].join('\n')];
   return [
+    ...section('In the store of tiered topics, and not lost:', tiered),
     ...section('Copied, although no batch list proves these offsets:', unproven),
     ...section(
       "Not copied, because the file or its .batches file is another log's. If it is the .batches file, move that away and salvage again:",

@@ -73,11 +73,13 @@ export function lossTable(partitions: readonly RescuedPartition[]): string | nul
   );
 }
 
-export function lossText({ logEnd, mayLoseTail, damaged }: RescuedPartition): string {
-  if (logEnd === 0) return 'all records, if it had any';
+export function lossText({ logEnd, tieredEnd = 0, mayLoseTail, damaged, best }: RescuedPartition): string {
+  const end = Math.max(logEnd, tieredEnd);
+  if (end === 0) return 'all records, if it had any';
   return [
     ...(damaged.length > 0 ? [`offsets ${damaged.map(offsetsText).join(', ')}, unless another copy has them`] : []),
-    ...(mayLoseTail ? [`any records from offset ${logEnd} on`] : []),
+    ...(mayLoseTail || best === null ? [`any records from offset ${end} on`] : []),
+    ...(tieredEnd > 0 ? [`the offsets below ${tieredEnd} are in the store`] : []),
   ].join('; ');
 }
 

@@ -237,7 +237,17 @@ export { awaitsRescueElection, isBeyond, mayHoldRescueLoss, mayLoseRecords, runn
 export type { ForcedQuorum, OffsetSpan, Rescue, RescuedPartition } from './rescue.ts';
 export { isReplacedDirectory, lostDirectoriesAfter } from './lost-directories.ts';
 export { lastLossTerm } from './loss-terms.ts';
-export { partitionTier, rangeAt, rangeIndexAt, tierChanges, tierTermAt, tierTermEnd, unchangedTier } from './tiers.ts';
+export {
+  partitionTier,
+  rangeAt,
+  rangeIndexAt,
+  tierChanges,
+  tierTermAt,
+  tierTermEnd,
+  isContiguousTier,
+  listingRecords,
+  unchangedTier,
+} from './tiers.ts';
 export type {
   PartitionTier,
   RetiredTier,

@@ -16,7 +16,9 @@ export interface RescuedPartition {
   /** The survivor with the best copy. Null: no copy is left. */
   readonly best: NodeId | null;
   readonly logEnd: number;
-  /** Acknowledged records from `logEnd` on may be lost. */
+  /** Of a tiered partition: the records below it are in the store, and the log continues there if it is shorter. */
+  readonly tieredEnd?: number;
+  /** Acknowledged records from `logEnd` on, or from a higher `tieredEnd`, may be lost. */
   readonly mayLoseTail: boolean;
   /** The holes of the best copy. What no other replica can fill becomes a gap. */
   readonly damaged: readonly OffsetSpan[];
@@ -128,6 +130,7 @@ export function readRescue(message: RescueMessage): Rescue {
       partition: each.partition ?? 0,
       best: each.hasBest === true ? nodeId(each.best ?? 0) : null,
       logEnd: each.logEnd ?? 0,
+      ...(each.tieredEnd != null && each.tieredEnd > 0 && { tieredEnd: each.tieredEnd }),
       mayLoseTail: each.mayLoseTail ?? false,
       damaged: (each.damaged ?? []).map((span) => ({
         firstOffset: span.firstOffset ?? 0,

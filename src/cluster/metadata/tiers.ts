@@ -177,3 +177,14 @@ export function tierTermAt({ terms, tieredEnd }: PartitionTier, offset: number):
 export function tierTermEnd({ terms }: PartitionTier, term: number): number | null {
   return terms.find((each) => each.term > term)?.start ?? null;
 }
+
+/** For metadata that may have lost uploads. */
+export function listingRecords({ tiers }: HasTiers): readonly TierChanged[] {
+  return [...tiers.partitions.values()].map((tier) => ({ ...unchangedTier(tier), needsListing: true }));
+}
+
+/** Whether the ranges cover the offsets from the log start to the tiered end. */
+export function isContiguousTier({ logStart, tieredEnd, ranges }: PartitionTier): boolean {
+  const joins = ranges.every(({ base, end }, at) => base < end && end === (ranges[at + 1]?.base ?? tieredEnd));
+  return joins && logStart <= tieredEnd && (ranges[0]?.base ?? tieredEnd) <= logStart;
+}

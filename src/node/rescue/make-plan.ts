@@ -201,7 +201,7 @@ function lacking({ replication, replicas, copiesMin }: PartitionReport, survivor
 }
 
 function unknowns(
-  { history, missing }: MetadataReport,
+  { history, missing, topics }: MetadataReport,
   survivors: readonly DirectoryReport[],
   isForced: boolean,
   diverged: readonly NodeId[],
@@ -212,6 +212,9 @@ function unknowns(
   return [
     isForced && `Changes to ${subjects} after metadata offset ${history.end} are lost. Repeat any deletion since then.`,
     holes !== '' && `So are the changes at metadata offsets ${holes}, which no survivor has.`,
+    isForced &&
+      topics.some(({ partitions }) => partitions.some(({ tieredEnd }) => tieredEnd !== undefined)) &&
+      'The store may have later uploads of tiered topics. Their leaders recover those, and serve only once they have reached the store.',
     diverged.length > 0 && `So are the changes on the side of node ${diverged.join(', ')} of an earlier forced quorum.`,
     salvaged.length > 0 &&
       `The salvaged logs of node ${salvaged.join(', ')} may have had later records, and may show records that were deleted or never acknowledged.`,

@@ -34,15 +34,19 @@ export function planPartition(
   const complete = replicas.filter(isComplete).length;
   const mayLackTail = isQuorum || record.replicas.length - complete >= record.copiesMin;
   const logStart = Math.min(logEnd, Math.max(0, ...prefixes.map(({ log }) => log.logStart)));
+  const { tieredEnd = 0 } = record;
   return {
     ...place,
+    ...(tieredEnd > 0 && { tieredEnd }),
     replication: record.replication,
     best: best?.node ?? null,
     hasCopy: logEnd > 0,
     logStart,
     logEnd,
-    mayLoseTail: sure === null && (mayLackTail || prefixes.length < holders.length),
-    damaged: best?.log.holes.filter(({ endOffset }) => endOffset > logStart) ?? [],
+    mayLoseTail: sure === null && (mayLackTail || prefixes.length < holders.length || logEnd < tieredEnd),
+    damaged: (best?.log.holes ?? [])
+      .filter(({ endOffset }) => endOffset > Math.max(logStart, tieredEnd))
+      .map(({ firstOffset, endOffset }) => ({ firstOffset: Math.max(firstOffset, tieredEnd), endOffset })),
     term: Math.max(record.leaderTerm, ...holders.map(({ log }) => log.term)),
     isForced: isQuorum && sure === null && best !== null,
     needsElection: sure === null && (!isQuorum || best === null),

@@ -1,6 +1,6 @@
 /** What a rescue knows of one stopped node. It holds no records and no secrets, so it can be copied between machines. */
 import type { DirectoryId, Incarnation, NodeId, Voter } from '../../../raft/index.ts';
-import { majorityOf, minInsyncReplicas, partitionVoters } from '../../cluster/metadata/index.ts';
+import { majorityOf, minInsyncReplicas, partitionTier, partitionVoters } from '../../cluster/metadata/index.ts';
 import type { ForcedQuorum, MetadataImage, OffsetSpan, Replication } from '../../cluster/metadata/index.ts';
 import { resetTerm } from '../../partition/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
@@ -95,6 +95,8 @@ export interface PartitionReport {
   readonly voters: readonly Voter[];
   /** No quorum replica below this position can be elected. */
   readonly floor: { readonly end: number; readonly term: number };
+  /** Only of a tiered partition. */
+  readonly tieredEnd?: number;
 }
 
 export function summarize(
@@ -112,8 +114,10 @@ export function summarize(
     partitions: topic.partitions.map((partition): PartitionReport => {
       const { replication, replicas, isr, elr, lossy, leaderTerm, reportedVoters } = partition;
       const isQuorum = replication === 'quorum';
+      const tier = partitionTier(image, topic.id, partition.index);
       return {
         ...{ replication, replicas, leaderTerm },
+        ...(tier !== null && { tieredEnd: tier.tieredEnd }),
         eligible: [...isr, ...elr].filter((node) => !lossy.some((each) => each.node === node && each.failed)),
         copiesMin: isQuorum ? majorityOf(replicas) : minInsyncReplicas(image, topic, partition),
         voters: partitionVoters(partition),

@@ -8,7 +8,14 @@ import { METADATA_GROUP, offset, term } from '../../../raft/index.ts';
 import { DamagedDirectory, DiskError, logsPath, orDiskError } from '../../../storage/index.ts';
 import type { Store } from '../../../storage/index.ts';
 import { METADATA_DIRECTORY } from '../../cluster/metadata-log/index.ts';
-import { encodeImage, ID_MARGINS, TERM_JUMP } from '../../cluster/metadata/index.ts';
+import {
+  applyRecords,
+  encodeImage,
+  ID_MARGINS,
+  listingRecords,
+  partitionTier,
+  TERM_JUMP,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { workerDirectory, workerNodeId } from '../../config/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
@@ -42,7 +49,8 @@ export interface SalvageReport {
   readonly newQuorum: boolean;
   readonly metadata: Pick<MetadataImage, 'end' | 'term'> &
     Pick<SalvagedMetadata, 'missing' | 'skippedRecords' | 'skippedBytes' | 'recreatedTopics'>;
-  readonly logs: readonly SalvagedLog[];
+  /** The store has the offsets of a tiered partition below its `tieredEnd`. */
+  readonly logs: readonly (SalvagedLog & { readonly tieredEnd?: number })[];
 }
 
 type Outcome = SalvageReport | StartRefused;
@@ -119,7 +127,10 @@ async function salvage(config: NodeConfig, ports: Ports, request: SalvageRequest
     directory: to,
     newQuorum,
     metadata: { end: found.end, term: found.term, missing, skippedRecords, skippedBytes, recreatedTopics },
-    logs,
+    logs: logs.map((log) => {
+      const tier = partitionTier(found, log.topicId, log.partition);
+      return tier === null ? log : { ...log, tieredEnd: tier.tieredEnd };
+    }),
   };
 }
 
@@ -195,7 +206,7 @@ export async function foundQuorum(
   const meta = await store.metadataSnapshots.write(
     last,
     found.voters,
-    encodeImage({ ...found, ...last, nextProducerId }),
+    encodeImage({ ...applyRecords(found, listingRecords(found), found.end, found.term), ...last, nextProducerId }),
   );
   await new Promise<void>((durable) => resetLog(log, meta, durable));
   await forceVoters(

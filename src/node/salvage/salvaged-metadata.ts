@@ -1,5 +1,5 @@
 /** What is left of the cluster metadata in damaged data directories, and its completion from the logs that exist. */
-import { METADATA_GROUP, term } from '../../../raft/index.ts';
+import { assert, METADATA_GROUP, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { isHoleMark, readRecords, refuseCompressed } from '../../../storage/batch/index.ts';
 import type { DamagedDirectory, StoredBatch } from '../../../storage/index.ts';
@@ -10,6 +10,8 @@ import {
   decodeRecord,
   emptyImage,
   forcesQuorum,
+  isContiguousTier,
+  partitionTier,
   withVoters,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition } from '../../cluster/metadata/index.ts';
@@ -149,7 +151,11 @@ export class SalvagedMetadata {
       record.kind === 'partition-changed'
         ? { ...record, version: (image.topicsById.get(record.topicId)?.partitions[record.partition]?.version ?? 0) + 1 }
         : record;
-    this.image = applyRecords(image, [next], image.end, image.term);
+    const after = applyRecords(image, [next], image.end, image.term);
+    // The leader finds the uploads after a lost one in the store.
+    const tier = record.kind === 'tier-changed' ? partitionTier(after, record.topicId, record.partition) : null;
+    assert(tier === null || isContiguousTier(tier), 'an upload does not continue its tier');
+    this.image = after;
   }
 }
 

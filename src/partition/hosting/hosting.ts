@@ -682,7 +682,9 @@ export class Hosting {
   }
 
   #beginsToLead({ leaderIncarnation, leaderTerm }: PartitionRecord, { leading, replica }: Partition): boolean {
-    return leaderIncarnation === this.#options.incarnation && leading?.term !== leaderTerm && replica.term <= leaderTerm;
+    return (
+      leaderIncarnation === this.#options.incarnation && leading?.term !== leaderTerm && replica.term <= leaderTerm
+    );
   }
 
   /** The end of `needsListing` changes no partition record. */

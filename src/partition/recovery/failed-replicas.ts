@@ -176,7 +176,10 @@ export class FailedReplicas {
   }
 }
 
-function reportOf({ record: { topicId, index, version }, state, partition: { replica } }: RecoveringReplica, image: MetadataImage): Report {
+function reportOf(
+  { record: { topicId, index, version }, state, partition: { replica } }: RecoveringReplica,
+  image: MetadataImage,
+): Report {
   const place = { topicId, partition: index, version };
   if (state.stage === 'failed') return place;
   const { log, core } = replica;
@@ -184,5 +187,5 @@ function reportOf({ record: { topicId, index, version }, state, partition: { rep
   const report = positionReport(log, core.log.terms.at(-1)?.term ?? core.log.startTerm, core.matched);
   const tier = partitionTier(image, topicId, index);
   // Otherwise a partition's only replica would be elected, and fail, again and again.
-  return { ...place, log: tier === null || holdsTieredEnd(core, tier) ? report : { ...report, lossy: true } };
+  return { ...place, log: tier === null || holdsTieredEnd(replica, tier) ? report : { ...report, lossy: true } };
 }

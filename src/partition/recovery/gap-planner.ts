@@ -135,7 +135,8 @@ export class GapPlanner {
     const withheld: TransactionSpan[] = [];
     // The earliest deadline chooses first, which finds a place for every marker if there is one.
     const deadline = ({ rooms }: Stretch): number => rooms.at(-1)?.end ?? 0;
-    const rank = ({ isCompacted, tiered }: Stretch): number => (tiered === undefined ? Number(isCompacted === true) : -1);
+    const rank = ({ isCompacted, tiered }: Stretch): number =>
+      tiered === undefined ? Number(isCompacted === true) : -1;
     for (const stretch of this.#interrupted.toSorted((a, b) => rank(a) - rank(b) || deadline(a) - deadline(b))) {
       const { span, last, next, marker } = stretch;
       const { producerId, producerEpoch } = last;
@@ -144,7 +145,9 @@ export class GapPlanner {
       if (recorded === null && span.records > 0) withheld.push(span);
       const outcome = (stretch.isCompacted ? null : recorded) ?? 'aborted';
       const following =
-        next !== null && recorded !== null && stretch.tiered === undefined ? known?.outcomeAt(producerId, next.span.first) : marker?.outcome;
+        next !== null && recorded !== null && stretch.tiered === undefined
+          ? known?.outcomeAt(producerId, next.span.first)
+          : marker?.outcome;
       if (outcome === 'open' || outcome === following) continue;
       const room = stretch.rooms.find(({ base, end }) => base < end) ?? this.#giveUp(last);
       const written = { producerId, producerEpoch, committed: outcome === 'committed' };

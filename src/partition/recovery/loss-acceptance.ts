@@ -170,14 +170,17 @@ export class LossAcceptance {
     return isElected ? { kind: 'done', value: null } : unanswered(`the replica is back, but ${NEEDS_MAJORITY}`);
   }
 
-  async #salvage(group: GroupId, { id, failed }: Partition): Promise<Salvaged | Extract<Answer, { kind: 'refused' }>> {
+  async #salvage(
+    group: GroupId,
+    { id, failed, tier }: Partition,
+  ): Promise<Salvaged | Extract<Answer, { kind: 'refused' }>> {
     const { hosting, sink } = this.#ports;
     try {
       const salvaged = await hosting.salvage(group);
       if (salvaged === null)
         return { kind: 'refused', status: 409, error: `its log cannot be salvaged: ${failed ?? ''}` };
-      const { end, aside } = salvaged;
-      const files = aside.join(' ');
+      const end = Math.max(salvaged.end, tier?.tieredEnd ?? 0);
+      const files = salvaged.aside.join(' ');
       sink.log('error', 'data loss accepted by an operator', {
         topic: id.topic,
         partition: id.index,
@@ -219,7 +222,8 @@ export class LossAcceptance {
     return last;
   }
 
-  #view({ id, replica }: Partition, salvaged: Salvaged | null): LossAccepted {
+  #view({ id, replica, tier }: Partition, salvaged: Salvaged | null): LossAccepted {
+    const end = Math.max(salvaged?.end ?? 0, tier?.tieredEnd ?? 0);
     const record = this.#ports.image().topicsById.get(id.topicId)?.partitions[id.index];
     return {
       topic: id.topic,
@@ -227,12 +231,12 @@ export class LossAcceptance {
       node: this.#ports.self.node,
       leader: record?.leader ?? null,
       logEnd: replica.log.logEnd,
-      lost: salvaged === null ? null : { from: salvaged.end, to: salvaged.end },
+      lost: salvaged === null ? null : { from: end, to: end },
       damage: salvaged === null || salvaged.damage === null ? null : describeFailure(salvaged.damage),
       aside: salvaged?.aside ?? [],
       gaps: [],
       withheld: [],
-      ...(salvaged !== null && replica.log.settings.flush !== 'always' && { mayLackTail: true, logEnd: salvaged.end }),
+      ...(salvaged !== null && replica.log.settings.flush !== 'always' && { mayLackTail: true, logEnd: end }),
       unasked: record?.replicas.filter((node) => this.#ports.image().brokers.get(node)?.fenced !== false) ?? [],
     };
   }

@@ -63,7 +63,10 @@ async function readAround<T>(
   // Retention gives up only the first holes.
   const kept = log.integrity.holes.find(({ base }) => base >= (holes.at(-1)?.end ?? 0));
   const readEnd = (): Offset => kept?.base ?? log.logEnd;
-  for (let at = Math.max(log.logStart, tier?.tieredEnd ?? 0); at < readEnd() && (ahead.length > 0 || planner.needsMore);) {
+  for (
+    let at = Math.max(log.logStart, tier?.tieredEnd ?? 0);
+    at < readEnd() && (ahead.length > 0 || planner.needsMore);
+  ) {
     addForeignBelow(at);
     const hole = ahead.at(-1);
     if (hole !== undefined && hole.end <= at) ahead.pop();

@@ -6,6 +6,7 @@ import { lastPosition, offset, term, termBefore } from '../../../raft/index.ts';
 import type { CoreState, LogPosition } from '../../../raft/index.ts';
 import { lastLossTerm } from '../../cluster/metadata/index.ts';
 import type { Partition as PartitionRecord, PartitionTier } from '../../cluster/metadata/index.ts';
+import type { Replica } from '../../replication/replica/index.ts';
 
 export type LeaderStep =
   | { readonly kind: 'lead' }
@@ -14,10 +15,11 @@ export type LeaderStep =
   | { readonly kind: 'restart'; readonly at: LogPosition }
   | { readonly kind: 'fail'; readonly reason: string };
 
-export function leaderStep(record: PartitionRecord, tier: PartitionTier, core: CoreState): LeaderStep {
+export function leaderStep(record: PartitionRecord, tier: PartitionTier, replica: Replica): LeaderStep {
+  const { core } = replica;
   const { log } = core;
   if (tier.needsListing) return { kind: 'await-listing' };
-  if (holdsTieredEnd(core, tier)) return { kind: 'lead' };
+  if (holdsTieredEnd(replica, tier)) return { kind: 'lead' };
   const end = offset(tier.tieredEnd);
   if (isLossAccepted(record, core))
     return { kind: 'restart', at: { end, term: term(lastTieredTerm(tier) || lastPosition(log).term) } };
@@ -29,13 +31,16 @@ export function leaderStep(record: PartitionRecord, tier: PartitionTier, core: C
 const lastTieredTerm = ({ terms }: PartitionTier): number => terms.at(-1)?.term ?? 0;
 
 /** A log is trimmed only where it is committed, so one that starts at or above the tiered end agrees with the store. */
-export function holdsTieredEnd(core: CoreState, tier: PartitionTier): boolean {
+export function holdsTieredEnd({ core, log: { integrity } }: Replica, tier: PartitionTier): boolean {
   const { log } = core;
   const end = offset(tier.tieredEnd);
   if (end <= log.start) return true;
   if (end > log.end) return false;
   const expected = lastTieredTerm(tier);
-  return expected === 0 || termBefore(core, end) === expected;
+  const own = termBefore(core, end) ?? 0;
+  // A salvage gives a hole the term of the next batch.
+  const isGuessed = own > expected && integrity.holes.some((hole) => hole.base < end && end <= hole.end);
+  return expected === 0 || own === expected || isGuessed;
 }
 
 /**

@@ -20,7 +20,7 @@ export function appointTiered(
   { clock, sink }: { readonly clock: Clock; readonly sink: LogSink },
 ): string | null {
   const { replica, id } = partition;
-  const step = leaderStep(record, tier, replica.core);
+  const step = leaderStep(record, tier, replica);
   if (step.kind === 'fail') return step.reason;
   if (step.kind === 'await-listing') {
     replica.input({ kind: 'assign', assignment: { ...assignment, leader: null } });
@@ -33,7 +33,10 @@ export function appointTiered(
   // An import copies the markers from its source again.
   const holdsWrites = mayLackMarkers(record, tier) && partition.settings.importing === undefined;
   if (holdsWrites) partition.holdWrites(assignment.term);
-  replica.input({ kind: 'assign', assignment: step.kind === 'restart' ? { ...assignment, restartAt: step.at } : assignment });
+  replica.input({
+    kind: 'assign',
+    assignment: step.kind === 'restart' ? { ...assignment, restartAt: step.at } : assignment,
+  });
   if (holdsWrites) void endSpanningTransactions(partition, tier, clock);
   return null;
 }

@@ -5,13 +5,14 @@ import type { TierEngine, TierHost } from '../service.ts';
 import type { TierStatus } from '../status.ts';
 import type { TierContext, TierPart } from './context.ts';
 import { Deletion } from './delete/index.ts';
+import { TierAdoption } from './leader/index.ts';
 import { TierProblems } from './problems.ts';
 import { createReads } from './read/index.ts';
 import { GuardedStore } from './store/index.ts';
 
 /** In the order in which they see an image. */
 function createParts(context: TierContext): readonly TierPart[] {
-  return [createReads(context), new Deletion(context)];
+  return [new TierAdoption(context), createReads(context), new Deletion(context)];
 }
 
 export function createTierEngine(host: TierHost): TierEngine {

@@ -1,6 +1,6 @@
 /** Moves every counter past the values that lost metadata may have given out. See `id-margins.ts`. */
 import { term } from '../../../../raft/index.ts';
-import { ID_MARGINS, queueMode, skipSchemaIds, subscriptionsOf, unchangedTier } from '../../metadata/index.ts';
+import { ID_MARGINS, queueMode, skipSchemaIds, subscriptionsOf, listingRecords } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../metadata/index.ts';
 import type { Decision } from '../commands/decision.ts';
 import type { InternalEntry } from '../commands/entry.ts';
@@ -19,7 +19,7 @@ export function decideSkipIds(image: MetadataImage): Decision<null> {
   const records = [
     ...producerIdRecords(image, image.nextProducerId + ID_MARGINS.producerId),
     ...topics.flatMap(({ partitions }) => partitions.flatMap((partition) => skipTerms(partition))),
-    ...[...image.tiers.partitions.values()].map((tier) => ({ ...unchangedTier(tier), needsListing: true })),
+    ...listingRecords(image),
     skipSchemaIds(image.schemas),
     ...topics.flatMap(skipGenerations),
   ];

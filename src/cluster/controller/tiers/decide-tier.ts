@@ -1,5 +1,5 @@
 /** What the leader of a tiered partition records: uploads, and the log start. Every command may be repeated. */
-import { changedTier, partitionTier, rangeAt, unchangedTier } from '../../metadata/index.ts';
+import { changedTier, isContiguousTier, partitionTier, rangeAt, unchangedTier } from '../../metadata/index.ts';
 import type {
   MetadataImage,
   PartitionTier,
@@ -127,7 +127,14 @@ export const REPLACE_TIER_INDEX: BrokerEntry<ReplaceTierIndex, TierAnswer> = {
 
 export const ADOPT_TIER_RANGES: BrokerEntry<AdoptTierRanges, TierAnswer> = {
   sender: 'broker',
-  fields: () => ({ ...leader(), ranges: is.list(range()), logStart: is.natural, uploaderTerm: is.natural, terms: terms(), spanning: spanning() }),
+  fields: () => ({
+    ...leader(),
+    ranges: is.list(range()),
+    logStart: is.natural,
+    uploaderTerm: is.natural,
+    terms: terms(),
+    spanning: spanning(),
+  }),
   decide: decideAdoption,
 };
 
@@ -249,11 +256,9 @@ function raised({ backups }: MetadataImage, tier: PartitionTier, command: RaiseL
 
 /** Readers rely on these rules without checking them. */
 function refuseMalformed(tier: PartitionTier): Refusal | null {
-  const { logStart, tieredEnd, ranges } = tier;
+  const { logStart, tieredEnd } = tier;
   const invalid = (rule: string): Refusal => refusal('invalid-request', rule);
-  const isContiguous = ranges.every(({ base, end }, at) => base < end && end === (ranges[at + 1]?.base ?? tieredEnd));
-  if (!isContiguous || logStart > tieredEnd || (ranges[0]?.base ?? tieredEnd) > logStart)
-    return invalid(`the ranges must be contiguous from ${logStart} to ${tieredEnd}`);
+  if (!isContiguousTier(tier)) return invalid(`the ranges must be contiguous from ${logStart} to ${tieredEnd}`);
   const isAscending = tier.terms.every(({ start }, at) => start < (tier.terms[at + 1]?.start ?? tieredEnd));
   if (!isAscending || (tier.terms[0]?.start ?? tieredEnd) > logStart)
     return invalid(`the terms must be ascending, and cover the offsets from ${logStart} to ${tieredEnd}`);

@@ -21,7 +21,9 @@ const newestFirst = (a: Upload, b: Upload): number =>
   b.uploaderTerm - a.uploaderTerm || b.from - a.from || b.range.end - a.range.end;
 
 export function chooseChain(uploads: readonly Upload[], tier: PartitionTier, core: CoreState): Adoption {
-  const candidates = uploads.filter((each) => agreesWithTier(each, tier) && agreesWithLog(each, core)).sort(newestFirst);
+  const candidates = uploads
+    .filter((each) => agreesWithTier(each, tier) && agreesWithLog(each, core))
+    .sort(newestFirst);
   const byDigest = new Map(uploads.map((each) => [each.range.indexDigest, each]));
   for (const newest of candidates) {
     const logStart = Math.max(tier.logStart, newest.logStart);
@@ -44,7 +46,7 @@ function agreesWithTier({ uploaderTerm, terms }: Upload, tier: PartitionTier): b
 function agreesWithLog({ uploaderTerm, range, terms }: Upload, core: CoreState): boolean {
   const { log, role } = core;
   if (range.end <= log.start) return true;
-  const own = termBefore(core, offset(Math.min(range.end, log.end)));
+  const own = termBefore(core, offset(Math.min(range.end, log.end))) ?? 0;
   return role.kind === 'leader' ? range.end <= log.end && own === terms.at(-1)?.term : own <= uploaderTerm;
 }
 

@@ -57,9 +57,11 @@ export class TierAdoption implements TierPart {
     const { host } = this.#context;
     const { topicId, index } = partition.id;
     const tier = partitionTier(host.image(), topicId, index);
-    if (tier === null || !(tier.needsListing || (partition.leading !== null && hasMissingOffsets(partition)))) return null;
+    if (tier === null || !(tier.needsListing || (partition.leading !== null && hasMissingOffsets(partition))))
+      return null;
     const record = host.image().topicsById.get(topicId)?.partitions[index];
-    const isRunning = !this.#checks.isStopped && host.hosting.partition(topicId, index) === partition && partition.failed === null;
+    const isRunning =
+      !this.#checks.isStopped && host.hosting.partition(topicId, index) === partition && partition.failed === null;
     return isRunning && record?.leader === host.options.config.node ? { tier, leaderTerm: record.leaderTerm } : null;
   }
 
@@ -101,9 +103,10 @@ export class TierAdoption implements TierPart {
     if (outcome.kind !== 'answer') return 'the controller did not respond';
     const { answer } = outcome;
     if (answer.kind === 'refused') return answer.refusal.message;
-    const tieredEnd = adoption.ranges.at(-1)?.end;
+    const tieredEnd = adoption.ranges.at(-1)?.end ?? null;
     const fields = { topic: partition.id.topic, partition: tier.partition, from: tier.tieredEnd, tieredEnd };
-    if (tieredEnd !== undefined) host.options.ports.log.log('warn', 'recorded uploads that the metadata lacked', fields);
+    if (tieredEnd !== null)
+      host.options.ports.log.log('warn', 'recorded uploads that the metadata lacked', fields);
     await host.untilApplied(({ end }) => end >= answer.value.end, COMMAND_MS);
     return null;
   }

@@ -9,7 +9,10 @@ import type { ObjectName, ObjectSource, RangeIndex, TierPlace } from '../../form
 const DOWNLOADS_MAX = 4;
 
 /** An index without its chunks and aborted transactions. */
-export interface Upload extends Pick<RangeIndex, 'logStart' | 'uploaderTerm' | 'from' | 'previous' | 'terms' | 'spanning'> {
+export interface Upload extends Pick<
+  RangeIndex,
+  'logStart' | 'uploaderTerm' | 'from' | 'previous' | 'terms' | 'spanning'
+> {
   readonly range: TierRange;
 }
 
@@ -27,7 +30,8 @@ export class ListedUploads {
   /** The readable ones. It also follows `previous`, in case the listing omits a key. Rejects with `StoreError`. */
   async above(tieredEnd: number): Promise<readonly Upload[]> {
     const tried = new Set<string>();
-    const isNew = ({ end, digest }: ObjectName): boolean => end > tieredEnd && !tried.has(digest) && !!tried.add(digest);
+    const isNew = ({ end, digest }: ObjectName): boolean =>
+      end > tieredEnd && !tried.has(digest) && !!tried.add(digest);
     for (let names = (await this.#list(tieredEnd)).filter(isNew); names.length > 0;) {
       await forEachConcurrently(names, DOWNLOADS_MAX, (name) => this.#load(name));
       names = names.flatMap(({ digest }) => this.#loaded.get(digest)?.previous ?? []).filter(isNew);
