@@ -61,6 +61,8 @@ export class DownloadCache<Value extends object, Wanted extends Download<Value>>
     const claim = known ?? this.#add(name, download);
     if (claim === null) return null;
     claim.idleMs = idleMs;
+    // A prefetch has not waited for its turn.
+    if (claim.isPrefetch && !isPrefetch && claim.reader.queue.delete(claim)) claim.reader.queue.add(claim);
     claim.isPrefetch &&= isPrefetch;
     this.touch(claim);
     if (claim.entry.state === 'ready') return claim;
