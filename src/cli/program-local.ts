@@ -29,6 +29,7 @@ interface UpFlags {
   readonly restartNodes?: boolean;
   readonly chaos?: boolean;
   readonly protocols?: string;
+  readonly remoteStorage?: string;
   readonly detach?: boolean;
   readonly config?: readonly string[];
   readonly set?: readonly string[];
@@ -75,6 +76,7 @@ function upCommand(setExitCode: SetExitCode): Command {
     .option('--no-require-tls', 'restart a --require-tls cluster with --secure only')
     .option('--chaos', 'accept faults from `flotilla fault` and the console; for tests only')
     .option('--protocols <list>', 'also serve these protocols, such as beanstalk; or all, or none')
+    .option('--remote-storage <directory>', 'store for tiered topics; the directory is created if it is missing')
     .option('--detach', 'run in the background; stop with `flotilla down`')
     .option('--config <key=value>', 'setting for all nodes; {id} expands to the node id (repeatable)', gather)
     .option('-X, --set <key=value>', 'same as --config', gather)
@@ -85,7 +87,12 @@ function upCommand(setExitCode: SetExitCode): Command {
     .action(async (flags: UpFlags) => {
       const protocols = flags.protocols === undefined ? [] : [`protocols=${flags.protocols}`];
       const workers = flags.workers === undefined ? [] : [`workers=${flags.workers}`];
-      const settings = [...(flags.config ?? []), ...(flags.set ?? []), ...protocols, ...workers];
+      const given = [...(flags.config ?? []), ...(flags.set ?? [])];
+      const store =
+        flags.remoteStorage === undefined
+          ? []
+          : [await (await import('./up/local-store.ts')).localStore(flags.remoteStorage, given)];
+      const settings = [...given, ...protocols, ...workers, ...store];
       if (flags.detach === true) {
         const { upDetached } = await import('./commands/local.ts');
         const { data, temp, output: format } = flags;
@@ -107,6 +114,7 @@ function upCommand(setExitCode: SetExitCode): Command {
         detach: _detach,
         protocols: _protocols,
         workers: _workers,
+        remoteStorage: _remoteStorage,
         ...rest
       } = flags;
       setExitCode(await up({ ...rest, format, config: settings }));

@@ -334,7 +334,7 @@ export function settingVariables(environment: Environment): Record<string, strin
 
 /** The environment of a node: FLOTILLA_* variables that are no settings stay with the CLI. */
 export function nodeEnvironment(environment: Environment): Record<string, string | undefined> {
-  const known = new Set(readEnvironment(environment).values.map(({ place }) => place));
+  const known = new Set(readEnvironment(environment).values.map(({ place }) => place)).add('FLOTILLA_TEST_TIERING');
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !name.startsWith('FLOTILLA_') || known.has(name)),
   );

@@ -8,11 +8,11 @@ import { Deletion } from './delete/index.ts';
 import { TierAdoption } from './leader/index.ts';
 import { TierProblems } from './problems.ts';
 import { createReads } from './read/index.ts';
-import { GuardedStore } from './store/index.ts';
+import { GuardedStore, StoreWatch } from './store/index.ts';
 
 /** In the order in which they see an image. */
 function createParts(context: TierContext): readonly TierPart[] {
-  return [new TierAdoption(context), createReads(context), new Deletion(context)];
+  return [new StoreWatch(context), new TierAdoption(context), createReads(context), new Deletion(context)];
 }
 
 export function createTierEngine(host: TierHost): TierEngine {
@@ -47,6 +47,6 @@ function guardedStore(host: TierHost): GuardedStore {
   return new GuardedStore({
     ports: config.store === undefined ? { ...ports, objectStore: noStore } : ports,
     settings: config.store ?? { location: 'the store', s3: {} },
-    storeId: () => null,
+    storeId: () => host.image().tiers.storeId,
   });
 }

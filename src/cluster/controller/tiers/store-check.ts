@@ -1,4 +1,5 @@
 /** What the sender of a command found when it tested the store, before tiering is turned on. */
+import { defineMethod } from '../../../replication/rpc/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
 import * as is from '../commands/shapes.ts';
 import type { Shape } from '../commands/shapes.ts';
@@ -6,12 +7,15 @@ import type { Shape } from '../commands/shapes.ts';
 /** The id in the store's marker, or why the store cannot be used. */
 export type StoreCheck = { readonly id: string } | { readonly problem: string };
 
+/** A node calls this on its own tier engine, which tests the store from every node. */
+export const CHECK_STORE = defineMethod<null, StoreCheck>('tier.check-store', { timeoutMs: 15_000 });
+
 export function storeCheck(): Shape {
   const [passed, failed] = [is.object({ id: is.name }), is.object({ problem: is.name })];
   return is.optional((value, path) => (failed(value, path) === null ? null : passed(value, path)));
 }
 
-function isStoreInUse({ tiers }: MetadataImage): boolean {
+export function isStoreInUse({ tiers }: MetadataImage): boolean {
   return tiers.storeId !== null && tiers.partitions.size + tiers.retired.size > 0;
 }
 

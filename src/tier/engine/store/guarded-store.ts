@@ -12,6 +12,8 @@ import { isBucket, isStoreError, Lane, StoreError } from '../../../platform/port
 import type { ObjectStore, Ports, StoreCall, StoreSettings } from '../../../platform/ports/index.ts';
 import { Backoff } from './backoff.ts';
 import { requireMarker } from './marker.ts';
+import { RequestCounts } from './request-counts.ts';
+import type { Operation } from './request-counts.ts';
 
 export interface GuardedStoreOptions {
   readonly ports: Pick<Ports, 'clock' | 'random' | 'objectStore'>;
@@ -20,7 +22,6 @@ export interface GuardedStoreOptions {
   readonly storeId: () => string | null;
 }
 
-type Operation = 'get' | 'put' | 'list' | 'delete';
 type Request<T> = (store: ObjectStore, signal: AbortSignal) => Promise<T>;
 
 export class GuardedStore {
@@ -31,6 +32,9 @@ export class GuardedStore {
   readonly checks: ObjectStore;
   /** Notices, deletion and the scrub. */
   readonly background: ObjectStore;
+  readonly requests = new RequestCounts();
+  /** Called when a call fails because of the store. */
+  onFailure: (() => void) | null = null;
   readonly #options: GuardedStoreOptions;
   readonly #backoffs: Readonly<Record<Operation, Backoff>>;
   readonly #calls = new Set<AbortController>();
@@ -58,11 +62,23 @@ export class GuardedStore {
 
   /** The store without the guard, for the probe. */
   open(): Promise<ObjectStore> {
-    this.#store ??= this.#options.ports.objectStore(this.#options.settings).catch((error: unknown) => {
-      this.#store = null;
-      throw error;
-    });
+    const { ports, settings } = this.#options;
+    this.#store ??= ports.objectStore(settings).then(
+      (store) => this.requests.counting(store),
+      (cause: unknown) => {
+        this.#store = null;
+        // The clients cannot be loaded while the process has no file handle left.
+        throw isStoreError(cause)
+          ? cause
+          : new StoreError('failed', `cannot open ${settings.location}: ${String(cause)}`);
+      },
+    );
     return this.#store;
+  }
+
+  /** Reads the marker. */
+  async confirm(signal: AbortSignal): Promise<void> {
+    await this.#confirm(await this.open(), signal);
   }
 
   #through(lane: Lane): ObjectStore {
@@ -104,7 +120,9 @@ export class GuardedStore {
       backoff.succeeded();
       return result;
     } catch (error) {
-      if (!isStoreError(error, 'missing', 'too-large', 'cancelled')) backoff.failed();
+      if (isStoreError(error, 'missing', 'too-large', 'cancelled')) throw error;
+      backoff.failed();
+      this.onFailure?.();
       throw error;
     }
   }

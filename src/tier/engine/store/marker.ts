@@ -7,7 +7,21 @@ import type { ObjectStore, StoreCall } from '../../../platform/ports/index.ts';
 
 const MARKER_BYTES_MAX = 4096;
 
-export const markerKey = (storeId: string): string => `markers/${storeId}`;
+export const MARKER_FOLDER = 'markers';
+
+export const isStoreId = (value: unknown): boolean => typeof value === 'string' && /^[\w-]{1,64}$/.test(value);
+
+const markerKey = (storeId: string): string => `${MARKER_FOLDER}/${storeId}`;
+
+/** The contents tell a person whose it is. */
+export function writeMarker(
+  store: ObjectStore,
+  storeId: string,
+  clusterId: string | null,
+  call: StoreCall,
+): Promise<void> {
+  return store.put(markerKey(storeId), Buffer.from(`${JSON.stringify({ clusterId })}\n`), call);
+}
 
 export async function hasMarker(store: ObjectStore, storeId: string, call: StoreCall): Promise<boolean> {
   return (await nullIfMissing(store.get(markerKey(storeId), { ...call, bytesMax: MARKER_BYTES_MAX }))) !== null;

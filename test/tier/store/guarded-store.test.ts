@@ -1,0 +1,84 @@
+import { expect, it } from 'vitest';
+import { World } from '../../../chaos/sim/index.ts';
+import { GuardedStore } from '../../../src/tier/engine/store/index.ts';
+
+const BYTES = Buffer.from('abc');
+const READ = { bytesMax: 3 };
+const NOT_OURS = { kind: 'unreachable', message: expect.stringContaining("is not this cluster's store") };
+
+function guarded(location = 's3://sim/tier') {
+  const world = new World({ seed: 'guard' });
+  const sim = world.store(location);
+  sim.objects.set('markers/ours', { contents: Buffer.alloc(0), modifiedMs: 0 });
+  const ports = world.machine('node').ports();
+  const store = new GuardedStore({ ports, settings: { location, s3: {} }, storeId: () => 'ours' });
+  return { world, sim, store, wait: <T>(work: Promise<T>) => world.complete(work) };
+}
+
+it('reads the marker of a bucket once for many writes and reads', async () => {
+  const { sim, store, wait } = guarded();
+  for (const key of ['a', 'b', 'c']) await wait(store.uploads.put(key, BYTES));
+  expect(await wait(store.reads.get('a', READ))).toEqual(BYTES);
+  expect(sim.requests).toEqual({ get: 2, put: 3, list: 0, delete: 0 });
+});
+
+it('trusts no missing object and no listing of a bucket that has been replaced, and then writes nothing', async () => {
+  const { sim, store, wait } = guarded();
+  await expect(wait(store.reads.get('a', READ))).rejects.toMatchObject({ kind: 'missing' });
+  sim.objects.clear();
+  await expect(wait(store.reads.get('a', READ))).rejects.toMatchObject(NOT_OURS);
+  await expect(wait(store.background.list(''))).rejects.toMatchObject(NOT_OURS);
+  await expect(wait(store.uploads.put('a', BYTES))).rejects.toMatchObject(NOT_OURS);
+  expect(sim.keys()).toEqual([]);
+});
+
+it.each(['put', 'list', 'delete', 'get'] as const)(
+  'fails a %s during which its directory is unmounted',
+  async (call) => {
+    const { sim, store, wait } = guarded('/mnt/tier');
+    await wait(store.uploads.put('a', BYTES));
+    sim.fault = ({ key }) => {
+      if (key === 'a') sim.condition = 'unmounted';
+      return null;
+    };
+    const calls = {
+      put: () => store.checks.put('a', BYTES),
+      list: () => store.checks.list('a'),
+      delete: () => store.checks.delete('a'),
+      get: () => store.checks.get('a', READ),
+    };
+    await expect(wait<unknown>(calls[call]())).rejects.toMatchObject(NOT_OURS);
+    sim.heal();
+    expect(await wait(store.reads.get('a', READ))).toEqual(BYTES);
+  },
+);
+
+it('paces a caller that retries at once, and does not slow reads for writes that are denied', async () => {
+  const { world, sim, store, wait } = guarded();
+  await wait(store.uploads.put('a', BYTES));
+  sim.condition = 'read-only';
+  const retry = (): Promise<void> => store.uploads.put('b', BYTES).catch(retry);
+  const written = retry();
+  await world.runFor(60_000);
+  expect(sim.requests.put).toBeLessThan(30);
+  await world.complete(store.reads.get('a', READ), { milliseconds: 20 });
+  sim.heal();
+  await world.complete(written, { milliseconds: 5100 });
+});
+
+it('bounds the requests to a store that hangs, keeps room for readers, and cancels all when it closes', async () => {
+  const { world, sim, store, wait } = guarded();
+  await wait(store.uploads.put('a', BYTES));
+  sim.fault = ({ operation }) => (operation === 'put' ? { kind: 'hang' } : null);
+  const cancel = new AbortController();
+  const puts = Promise.allSettled(Array.from({ length: 50 }, () => store.uploads.put('b', BYTES)));
+  const waiting = store.uploads.put('c', BYTES, { signal: cancel.signal });
+  await world.runFor(1000);
+  expect(sim.pending.get('node')?.calls).toBe(8);
+  await world.complete(store.reads.get('a', READ), { milliseconds: 20 });
+  cancel.abort();
+  await expect(waiting).rejects.toMatchObject({ kind: 'cancelled' });
+  store.close();
+  expect(await puts).toMatchObject(Array(50).fill({ reason: { kind: 'cancelled' } }));
+  expect([sim.pending.get('node')?.calls, sim.requests.put]).toEqual([0, 9]);
+});
