@@ -273,3 +273,24 @@ groups:
         annotations:
           summary: 'Mirror {{ $labels.mirror }} is paused'
           description: 'Run `flotilla mirror resume` before retention at the source removes records that are not copied.'
+      - alert: FlotillaTierFailed
+        expr: max by (job, kind) (flotilla_tier_problems{level="error"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Tiered storage reports {{ $labels.kind }}'
+          description: 'Older records cannot be read, or are at risk. Run `flotilla doctor`.'
+      - alert: FlotillaTierProblem
+        expr: max by (job, kind) (flotilla_tier_problems{level="warning"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Tiered storage reports {{ $labels.kind }}'
+          description: 'The disks or the store keep more than they should. Run `flotilla doctor`.'
+      - alert: FlotillaTierUploadLag
+        expr: max by (job, topic) (flotilla_tier_upload_lag_seconds) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'An upload of {{ $labels.topic }} has been due for {{ $value | humanizeDuration }}'
+          description: 'The disks keep these records, and can fill. Check the store and the bandwidth to it.'

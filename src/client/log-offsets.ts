@@ -14,13 +14,13 @@ export interface LookupOptions {
   readonly timeoutMs?: number;
 }
 
-const SPECIAL_TIMESTAMPS = { latest: -1, earliest: -2 };
+const SPECIAL_TIMESTAMPS = { latest: -1, earliest: -2, 'earliest-local': -4, 'pending-upload': -6 };
 
 /** One attempt. The offset is -1 if no record is as late as the requested time. */
 export function listOffsets(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
-  place: OffsetPlace,
+  place: OffsetPlace | 'earliest-local' | 'pending-upload',
   { isolation, timeoutMs = client.requestTimeoutMs }: LookupOptions = {},
 ): Promise<PartitionResults<{ readonly offset: number; readonly timestamp: number }>> {
   const timestamp = typeof place === 'string' ? SPECIAL_TIMESTAMPS[place] : place.time;

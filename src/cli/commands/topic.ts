@@ -13,6 +13,7 @@ import type { Cell } from '../output.ts';
 import { namesOfTopics } from '../stored-names.ts';
 import { configValues } from '../units.ts';
 import { healthOfTopic, healthOfTopics, healthText, showsHealth } from './topic-health.ts';
+import { tierFacts, tierTable, tierTotals } from './topic-tiers.ts';
 import type { MoveOptions } from '../placement/moves.ts';
 
 async function requireConfigs(keys: readonly string[]): Promise<void> {
@@ -174,21 +175,11 @@ function sizes(
   return { bytes, skewOf };
 }
 
-const PARTITION_HEADERS = [
-  'partition',
-  'leader',
-  'term',
-  'replicas',
-  'isr',
-  'elr',
-  'high watermark',
-  'end offset',
-  'bytes',
-  'skew',
-];
+const PARTITION_HEADERS = ['partition', 'leader', 'term', 'replicas', 'isr', 'elr', 'high watermark', 'end offset'];
 
-function partitionTable(rows: readonly (readonly Cell[])[]): string {
-  return table(PARTITION_HEADERS, rows, { drop: ['elr', 'skew', 'end offset', 'term', 'bytes', 'high watermark'] });
+function partitionTable(rows: readonly (readonly Cell[])[], isTiered: boolean): string {
+  const size = isTiered ? 'on disk' : 'bytes';
+  return table([...PARTITION_HEADERS, size, 'skew'], rows, { drop: ['elr', 'skew', 'end offset', 'term', size, 'high watermark'] });
 }
 
 /** The topic's own configs; null if it has none. */
@@ -230,8 +221,10 @@ export async function describeTopic(context: CliContext, name: string): Promise<
       endOffset: replica?.logEnd ?? null,
       bytes: replica?.bytes ?? null,
       skew: skewOf(partition.partition),
+      tier: replica?.tier ?? null,
     };
   });
+  const tier = configs['remote.storage.enable'] === 'true' ? tierTotals(partitions) : null;
   const names = (await namesOfTopics(context, [name]))(name);
   const value = {
     topic: name,
@@ -243,6 +236,7 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     configs,
     partitions,
     bytes,
+    tier,
     health,
   };
   const rows = partitions.map((each) => [
@@ -264,10 +258,11 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     ...(importing === null ? [] : [['read-only', `written by ${importing.kind} ${importing.name}`] as const]),
     ...(health === null ? [] : [['health', healthText(health)] as const]),
     ['replication', replication],
-    ['size', bytesText(bytes)],
+    ...(tier === null ? [['size', bytesText(bytes)] as const] : tierFacts(bytes, tier)),
     ['configs', configText(set)],
   ]);
-  await show(context, { value, items: partitions, table: () => `${head}\n\n${partitionTable(rows)}` });
+  const tables = (): readonly string[] => [partitionTable(rows, tier !== null), ...(tier === null ? [] : [tierTable(partitions)])];
+  await show(context, { value, items: partitions, table: () => [head, ...tables()].join('\n\n') });
 }
 
 export async function deleteTopic(context: CliContext, name: string): Promise<void> {

@@ -15,6 +15,11 @@ export interface PartitionInfo {
   /** The first offset that is retained, and the next one to be written. Null if the leader did not respond. */
   readonly startOffset: number | null;
   readonly endOffset: number | null;
+  /**
+   * Present if `config` shows that the topic is tiered: the first offset on the leader's disk, and the next one to be uploaded.
+   * Each is null if the leader did not report it.
+   */
+  readonly tier?: { readonly localStartOffset: number | null; readonly tieredEndOffset: number | null };
 }
 
 export interface TopicInfo {

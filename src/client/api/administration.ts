@@ -7,10 +7,11 @@ import { GroupAdmin } from '../group-admin.ts';
 import { groupLag } from '../group-lag.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { resultOrNull } from '../leader-requests.ts';
+import type { TopicPartition } from '../leader-requests.ts';
 import { listOffsets } from '../log-offsets.ts';
 import { QueueAdmin } from '../queue/queue-admin.ts';
 import type { QueueDescription } from '../queue/queue-admin.ts';
-import type { GroupLag, QueueInfo, QueueListing, TopicInfo, TopicListing } from './admin-types.ts';
+import type { GroupLag, PartitionInfo, QueueInfo, QueueListing, TopicInfo, TopicListing } from './admin-types.ts';
 import { text } from './arguments.ts';
 
 /** Time for a deletion to reach every node. */
@@ -43,6 +44,21 @@ export async function listTopics(kafka: KafkaClient): Promise<TopicListing[]> {
     .sort((left, right) => (left.name < right.name ? -1 : 1));
 }
 
+async function tierOffsets(
+  kafka: KafkaClient,
+  places: readonly TopicPartition[],
+): Promise<(place: TopicPartition) => NonNullable<PartitionInfo['tier']>> {
+  const [local, pending] = await Promise.all([
+    listOffsets(kafka, places, 'earliest-local'),
+    listOffsets(kafka, places, 'pending-upload'),
+  ]);
+  const known = (offset = -1): number | null => (offset < 0 ? null : offset);
+  return (place) => ({
+    localStartOffset: known(resultOrNull(local, place)?.offset),
+    tieredEndOffset: known(resultOrNull(pending, place)?.offset),
+  });
+}
+
 export async function describeTopic(kafka: KafkaClient, name: string): Promise<TopicInfo | null> {
   const topic = await findTopic(kafka, name);
   if (topic === null) return null;
@@ -50,9 +66,11 @@ export async function describeTopic(kafka: KafkaClient, name: string): Promise<T
     .retry(() => new AdminClient(kafka).describeConfigs({ kind: 'topic', name }))
     .catch(nullIf('TOPIC_AUTHORIZATION_FAILED'));
   const places = topic.partitions.map(({ index }) => ({ topic: name, partition: index }));
-  const [starts, ends] = await Promise.all([
+  const isTiered = configs?.some(({ key, value }) => key === 'remote.storage.enable' && value === 'true') === true;
+  const [starts, ends, tierOf] = await Promise.all([
     listOffsets(kafka, places, 'earliest'),
     listOffsets(kafka, places, 'latest'),
+    isTiered ? tierOffsets(kafka, places) : null,
   ]);
   return {
     name,
@@ -63,6 +81,7 @@ export async function describeTopic(kafka: KafkaClient, name: string): Promise<T
       inSyncReplicas: [...isr],
       startOffset: resultOrNull(starts, { topic: name, partition })?.offset ?? null,
       endOffset: resultOrNull(ends, { topic: name, partition })?.offset ?? null,
+      ...(tierOf && { tier: tierOf({ topic: name, partition }) }),
     })),
     config:
       configs &&

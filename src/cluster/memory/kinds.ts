@@ -10,10 +10,12 @@ const KIB = 1024;
 interface KindDefinition {
   /** Completes "no memory for more …". */
   readonly label: string;
-  /** Of the state memory. The shares of the kinds in the heap add up to 1. */
+  /** Of the state memory. The shares that do not come on top add up to 1. */
   readonly share: number;
   /** It is held in buffers, so its share comes on top. */
   readonly isOffHeap?: true;
+  /** Its share comes on top, from the part of the heap that is not state memory. Clusters without it lose nothing to it. */
+  readonly isExtra?: true;
   /** Bytes for each item. */
   readonly costs: Readonly<Record<string, number>>;
   /** How to free some. */
@@ -112,7 +114,7 @@ export const STATE_KINDS = {
   tiers: {
     label: 'ranges of tiered topics',
     share: 0.1,
-    isOffHeap: true,
+    isExtra: true,
     // On every node. `partition`: also a retired tier. `entry`: a range, the start of a term, or a spanning transaction.
     costs: { partition: 600, entry: 240 },
     remedy: 'shorten the retention of tiered topics, raise their segment.ms',

@@ -266,6 +266,7 @@ export {
   REMOTE_STORAGE,
   SAME_AS_TOTAL,
   TIER_CONFIGS,
+  tierConfigAboveLevel,
   TIERED_SEGMENT_BYTES,
   wantsTiering,
 } from './tier-config.ts';

@@ -8,6 +8,7 @@ import type { Api } from '../state/api.ts';
 import { bytes, count, short } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
+import { TIER_COLUMNS } from './topic-tiers.tsx';
 
 type Partition = Api<'Partitions'>['partitions'][number];
 
@@ -54,6 +55,7 @@ function Replicas({ partition }: { partition: Partition }): VNode {
 }
 
 function PartitionTable({ topic, partitions }: { topic: string; partitions: readonly Partition[] }): VNode {
+  const isTiered = partitions.some(({ tier }) => tier !== null);
   const largest = Math.max(1, ...partitions.map((each) => leaderLog(each)?.bytes ?? 0));
   return (
     <Table
@@ -75,11 +77,11 @@ function PartitionTable({ topic, partitions }: { topic: string; partitions: read
           cell: ({ leader }) => (leader === null ? <Badge tone="bad">no leader</Badge> : <NodeLink node={leader} />),
         },
         { title: 'Term', kind: 'number', cell: ({ term }) => term },
-        { title: 'Log start', kind: 'number', cell: (each) => count(leaderLog(each)?.logStart) },
+        { title: 'Log start', kind: 'number', cell: (each) => count((each.tier ?? leaderLog(each))?.logStart) },
         { title: 'High watermark', kind: 'number', cell: (each) => count(leaderLog(each)?.highWatermark) },
         { title: 'Log end of each replica', kind: 'wide', cell: (each) => <Replicas partition={each} /> },
         {
-          title: 'Size',
+          title: isTiered ? 'On disk' : 'Size',
           kind: 'number',
           cell: (each) => (
             <>
@@ -87,6 +89,7 @@ function PartitionTable({ topic, partitions }: { topic: string; partitions: read
             </>
           ),
         },
+        ...(isTiered ? TIER_COLUMNS : []),
       ]}
     />
   );

@@ -22,6 +22,7 @@ import { TopicConfigs } from './topic-configs.tsx';
 import { TopicConsumers } from './topic-consumers.tsx';
 import { TopicPartitions } from './topic-partitions.tsx';
 import { TopicRecords } from './topic-records.tsx';
+import { TierBadge, TierFigures, TierNotice } from './topic-tiers.tsx';
 import { ReadOnly, skewText } from './topics.tsx';
 
 const TABS = ['partitions', 'records', 'consumers', 'configs', 'history'];
@@ -120,7 +121,8 @@ function Figures({ topic }: { topic: Api<'TopicSummary'> }): VNode {
   return (
     <div class="stats">
       <FigureStat label="Offsets" of={figure(topic, 'records')} note="records and internal markers" />
-      <FigureStat label="Size" of={figure(topic, 'bytes')} format={bytes} note="without replicas" />
+      <FigureStat label={topic.tier === null ? 'Size' : 'Size on disk'} of={figure(topic, 'bytes')} format={bytes} note="without replicas" />
+      {topic.tier !== null && <TierFigures tier={topic.tier} />}
       <Stat
         label="Partitions"
         value={count(topic.partitions)}
@@ -147,6 +149,7 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
       <NameBadges of={data} />
       <HealthBadge of={data.health} />
       <ReadOnly topic={data} />
+      <TierBadge tier={data.tier} />
       {data.queueMode !== 'none' && (
         <a href={link(['queues', name])}>
           <Badge tone="info">{data.queueMode}</Badge>
@@ -173,6 +176,7 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
         {(topic) => (
           <>
             <HealthNotice of={topic.health} />
+            <TierNotice tier={topic.tier} />
             <Figures topic={topic} />
             <Tabs base={['topics', name]} tabs={TABS} current={tab} />
             {tab === 'partitions' && (

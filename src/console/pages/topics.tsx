@@ -17,6 +17,7 @@ import { byteRate, bytes, count, counted, short } from '../state/format.ts';
 import { numberOf, pairsOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { go, link, usePlace } from '../state/router.ts';
+import { TierBadge } from './topic-tiers.tsx';
 
 type Topic = Api<'TopicSummary'>;
 
@@ -37,6 +38,17 @@ export function skewText(topic: Topic): string {
 
 const rateOf = (topic: Topic, name: keyof Api<'Rates'>): Figure => partOf(figure(topic, 'rates'), name);
 
+function Size({ topic }: { topic: Topic }): VNode {
+  const local = <Amount of={figure(topic, 'bytes')} format={bytes} />;
+  if (topic.tier === null) return local;
+  return (
+    <>
+      <div>{local} on disk</div>
+      <div>{bytes(topic.tier.storeBytes)} in store</div>
+    </>
+  );
+}
+
 const COLUMNS: readonly Column<Topic>[] = [
   {
     title: 'Topic',
@@ -45,7 +57,7 @@ const COLUMNS: readonly Column<Topic>[] = [
     cell: (row) => (
       <div class="wrap">
         <QueueLink to="topics" of={row} /> {row.internal && <Badge>internal</Badge>}{' '}
-        {row.queueMode !== 'none' && <Badge tone="info">{row.queueMode}</Badge>} <ReadOnly topic={row} />
+        {row.queueMode !== 'none' && <Badge tone="info">{row.queueMode}</Badge>} <ReadOnly topic={row} /> <TierBadge tier={row.tier} />
       </div>
     ),
   },
@@ -53,7 +65,7 @@ const COLUMNS: readonly Column<Topic>[] = [
   { title: 'Partitions', kind: 'number', sort: 'partitions', cell: ({ partitions }) => count(partitions) },
   { title: 'Replicas', kind: 'number', cell: ({ replicationFactor }) => replicationFactor },
   { title: 'Offsets', kind: 'number', sort: 'records', cell: (row) => <Amount of={figure(row, 'records')} /> },
-  { title: 'Size', kind: 'number', sort: 'bytes', cell: (row) => <Amount of={figure(row, 'bytes')} format={bytes} /> },
+  { title: 'Size', kind: 'number', sort: 'bytes', cell: (row) => <Size topic={row} /> },
   { title: 'Skew', kind: 'number', cell: skewText },
   {
     title: 'Records/s',

@@ -16,6 +16,7 @@ import type { Health, Verdict } from '../../cluster/health/index.ts';
 import type { LossOptions, LossOutcome, NamedRange } from '../../partition/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
+import type { TierProblemKind } from '../../tier/index.ts';
 import type { VoterContact } from '../index.ts';
 import type { Route } from './route.ts';
 
@@ -123,7 +124,7 @@ export interface ClusterStatusView {
   /** Absent in a past status, and while the node has no metadata replica. */
   readonly voterContact?: VoterContact;
   /**
-   * Present while settings differ between nodes, or a replaced node calls. They do not change the verdict, which
+   * Present while settings differ between nodes, a replaced node calls, or tiered storage has a problem. They do not change the verdict, which
    * rolling restarts wait for.
    */
   readonly warnings?: readonly string[];
@@ -265,6 +266,7 @@ export interface LocalReplica {
   /** Null while producer state is loading. */
   readonly lastStableOffset: number | null;
   readonly highWatermark: number;
+  /** Of a tiered topic, the local start. */
   readonly logStart: number;
   readonly logEnd: number;
   readonly durableEnd: number;
@@ -301,7 +303,35 @@ export interface HostedReplica extends PartitionName {
   readonly highWatermark: number;
   readonly logStart: number;
   readonly logEnd: number;
+  /** On disk. */
   readonly bytes: number;
+  /** Present if the topic is tiered. */
+  readonly tier?: TierView;
+}
+
+/** The committed records that are not uploaded. */
+export interface UploadLag {
+  readonly records: number;
+  /** An estimate. */
+  readonly bytes: number;
+  /** How long an upload has been due without progress. */
+  readonly ms: number;
+}
+
+export interface UploadView {
+  /** The store's copy has been read back up to here. */
+  readonly verifiedEnd: number;
+  readonly lag: UploadLag;
+}
+
+export interface TierView {
+  /** The first offset on the answering node's disk. */
+  readonly localStart: number;
+  readonly tieredEnd: number;
+  readonly storeBytes: number;
+  /** Null unless the answering node uploads the partition. */
+  readonly upload: UploadView | null;
+  readonly problems: readonly TierProblemKind[];
 }
 
 export interface SettingView {

@@ -25,3 +25,4 @@ export { lazyApi } from './lazy-api.ts';
 export type { HttpPorts } from './lazy-api.ts';
 export { RELAY_REQUEST } from './peer-methods.ts';
 export { trackConnections } from './http-connection.ts';
+export type { TierView, UploadLag } from './admin-view.ts';

@@ -19,7 +19,7 @@ function sum<Item>(items: readonly Item[], sizeOf: (item: Item) => number): numb
 }
 
 function* entries(node: NodeServices): Steps<Sizes> {
-  const { topicsById, groupConfigs, routing } = node.image();
+  const { topicsById, groupConfigs, routing, tiers } = node.image();
   const { groups, transactions } = node.coordinators;
   const hosted = { producers: 0, aborted_transactions: 0, forward_marks: 0, dedupe_ids: 0 };
   yield* eachRow(node.hosting.all(), (partition) => {
@@ -34,6 +34,8 @@ function* entries(node: NodeServices): Steps<Sizes> {
     group_configs: groupConfigs.size,
     exchanges: routing.exchanges.size,
     bindings: routing.bindings.size,
+    tier_ranges: tiers.entries,
+    retired_tiers: tiers.retired.size,
     declared_queues: routing.queues.size,
     temporary_queues: node.routing.usage.temporaryQueues,
     ...hosted,

@@ -13,6 +13,7 @@ import {
   hasDefaultReplicas,
   hasVote,
   checkingNodes,
+  partitionTier,
   requiredReplicas,
   topicReplicationFactor,
 } from '../../cluster/metadata/index.ts';
@@ -62,6 +63,7 @@ import { refusedSends, waitingForSpace, writeFailure } from './space-view.ts';
 import type { LagReport } from '../../coordinators/index.ts';
 import { linkMetrics, linkViews } from './link-view.ts';
 import { loadMetrics } from './load-metrics.ts';
+import { NodeTiers, tierMetrics, tierWarningLines } from './tier-view.ts';
 
 function namesOf(partitions: readonly PartitionName[]): BoundedList<PartitionName> {
   return boundedList(partitions.map(({ topic, partition }) => ({ topic, partition })));
@@ -141,6 +143,7 @@ export class NodeView implements AdminView {
       ...protocolMetrics(this.#node),
       ...(yield* sizeMetrics(this.#node)),
       ...this.#node.mirrors.metrics(),
+      ...tierMetrics(this.#node),
     ];
   }
 
@@ -199,6 +202,7 @@ export class NodeView implements AdminView {
     });
     const warnings = settingWarnings(image).map(({ message, fix }) => `${message}; ${fix}`);
     warnings.push(...refusedPeerLines(this.#node), ...memoryWarningLines(this.#node));
+    if (metadata !== null) warnings.push(...tierWarningLines(this.#node));
     const waiting = metadata === null ? [] : this.#node.controller.waitingMoves();
     return {
       node: this.#node.options.config.node,
@@ -337,15 +341,17 @@ export class NodeView implements AdminView {
 
   hosted(topic: string | null): Steps<readonly HostedReplica[]> {
     const { hosting } = this.#node;
+    const tiers = new NodeTiers(this.#node);
     return mapRows(hosting.all(), (partition): HostedReplica | undefined => {
       const { id } = partition;
       // It may have been removed or reopened since the first step.
       const current = id.topic === (topic ?? id.topic) ? hosting.partition(id.topicId, id.index) : null;
-      return current === null ? undefined : this.#hostedReplica(current);
+      return current === null ? undefined : this.#hostedReplica(current, tiers);
     });
   }
 
-  #hostedReplica(partition: Partition): HostedReplica {
+  #hostedReplica(partition: Partition, tiers: NodeTiers): HostedReplica {
+    const tier = partitionTier(this.#node.image(), partition.id.topicId, partition.id.index);
     const [{ hosting }, { replica }] = [this.#node, partition];
     return {
       topic: partition.id.topic,
@@ -358,6 +364,7 @@ export class NodeView implements AdminView {
       logStart: partition.firstOffset,
       logEnd: partition.logEnd,
       bytes: replica.log.sizeBytes,
+      ...(tier && { tier: tiers.view(tier, partition.id.topic, partition.localStart) }),
     };
   }
 

@@ -5,6 +5,7 @@ import type { StateMemory } from '../../cluster/memory/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogRepairs, Scrubber } from '../../replication/repair/index.ts';
 import type { LoadMonitor } from '../../server/index.ts';
+import type { TierService } from '../../tier/index.ts';
 import type { NodeServices, ProtocolServer } from '../index.ts';
 
 export interface ObservedNode extends NodeServices {
@@ -13,6 +14,7 @@ export interface ObservedNode extends NodeServices {
   readonly rescue: { waitsFor(image: MetadataImage): readonly string[] };
   readonly floor: { readonly obstacle: string | null };
   readonly memory: StateMemory;
+  readonly tier: TierService;
   readonly load: LoadMonitor;
   readonly repairs: LogRepairs;
   readonly scrub: Pick<Scrubber, 'status'>;

@@ -7,7 +7,7 @@ import { oldSpaceBytes } from '../../../src/platform/runtime/old-space.ts';
 const MIB = 2 ** 20;
 
 it('divides all of the state memory', () => {
-  const inHeap = Object.values(STATE_KINDS).filter(({ isOffHeap }) => !isOffHeap);
+  const inHeap = Object.values(STATE_KINDS).filter(({ isOffHeap, isExtra }) => !isOffHeap && !isExtra);
   expect(inHeap.reduce((sum, { share }) => sum + share, 0)).toBeCloseTo(1);
 });
 

@@ -5,7 +5,7 @@
  * The disk, latency, connection and unclean election rules are evaluated but not triggered. Needs `prometheus` on the PATH.
  */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { connect } from '../../../src/client/connect.ts';
@@ -52,6 +52,9 @@ async function issueCertificate(days: number): Promise<void> {
   assert.equal((await runCommand(['cert', 'node', 'localhost', '--dir', certificates, '--days', `${days}`])).code, 0);
 }
 
+const store = join(directory, 'store');
+mkdirSync(store);
+
 const startNode = ({ id, kafka, peer, admin }) =>
   startFlotilla(['node'], {
     FLOTILLA_NODE_ID: id,
@@ -63,6 +66,8 @@ const startNode = ({ id, kafka, peer, admin }) =>
     FLOTILLA_ADMIN_TLS: 'allow',
     FLOTILLA_SSL_CERTIFICATE_LOCATION: join(certificates, 'nodes', 'localhost', 'node.pem'),
     FLOTILLA_OFFSETS_TOPIC_NUM_PARTITIONS: 3,
+    FLOTILLA_REMOTE_STORAGE_LOCATION: store,
+    FLOTILLA_TEST_TIERING: 1,
   });
 
 async function api(path) {
@@ -144,6 +149,7 @@ async function flotilla(port: number, line: string): Promise<void> {
 }
 for (const topic of ['kept', 'deleted']) await flotilla(sourceKafka, `topic create ${topic}`);
 await flotilla(nodes[0].kafka, `mirror create standby --from 127.0.0.1:${sourceKafka} --topics .*`);
+await flotilla(nodes[0].kafka, 'topic create history --config remote.storage.enable=true');
 
 for (const expr of panelQueries) await expectData(expr);
 // A rule with a misspelled metric or label is valid, but never fires.
@@ -153,6 +159,10 @@ console.log(`ok: ${panelQueries.length} dashboard queries and the selectors of $
 
 await expectAlerts('CertificateExpiring');
 await issueCertificate(365);
+await expectAlerts();
+renameSync(store, `${store}.unmounted`);
+await expectAlerts('TierFailed');
+renameSync(`${store}.unmounted`, store);
 await expectAlerts();
 await flotilla(sourceKafka, 'topic delete deleted');
 await expectAlerts('MirrorFailed');

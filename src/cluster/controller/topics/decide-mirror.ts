@@ -28,6 +28,7 @@ import type { AdminEntry } from '../commands/entry.ts';
 import { done, refusal } from '../commands/refusal.ts';
 import type { ItemResult, Refusal } from '../commands/refusal.ts';
 import * as is from '../commands/shapes.ts';
+import { tierConflict } from '../tiers/tier-rules.ts';
 
 type Records = readonly MetadataRecord[];
 
@@ -414,7 +415,7 @@ function updateCopy(
 ): Records | string {
   const entry = mirror.topics.get(copy.name) ?? NO_COPY;
   if (entry.sourceTopicId !== source.id) return 'the source topic was recreated';
-  const configs = configRecords(mirror, copy, source);
+  const configs = configRecords(image, mirror, copy, source);
   if (typeof configs === 'string') return configs;
   const starts = [...entry.starts, ...source.starts.slice(entry.starts.length)];
   const records = [...configs, ...entryRecords(mirror, copy.name, { ...entry, starts, problem: null })];
@@ -434,11 +435,12 @@ function updateCopy(
   return result?.kind === 'refused' ? result.refusal.message : [...added.records, ...records];
 }
 
-function configRecords({ settings }: Mirror, copy: Topic, { configs }: SourceTopic): Records | string {
+function configRecords(image: MetadataImage, { settings }: Mirror, copy: Topic, { configs }: SourceTopic): Records | string {
   const wanted = new Map(configs.map(({ key, value }) => [key, value]));
   const invalid =
     configs.map(({ key, value }) => invalidTopicConfig(key, value)).find((each) => each !== null) ??
-    invalidQueueConfigs(wanted);
+    invalidQueueConfigs(wanted) ??
+    (copy.tier === undefined ? null : tierConflict(image, { ...copy, configs: wanted }));
   if (invalid !== null) return invalid;
   const mirrored = [...copy.configs].filter(([key]) => isMirroredConfig(settings, key) || wanted.has(key));
   return configChanges({ kind: 'topic', topicId: copy.id }, new Map(mirrored), wanted);

@@ -31,8 +31,10 @@ import {
   queueNumber,
   readOnlyReason,
   tidyConfigValue,
+  tierConfigAboveLevel,
   topicConfigDefinition,
   topicReplicationFactor,
+  wantsTiering,
   withIdBase,
 } from '../../metadata/index.ts';
 import type {
@@ -59,6 +61,7 @@ import { addLoad, invalidAssignments, partitionCreated, place } from '../placeme
 import type { Assignments, Load } from '../placement/topic-placement.ts';
 import { storeCheck } from '../tiers/store-check.ts';
 import type { StoreCheck } from '../tiers/store-check.ts';
+import { refuseNewTier } from '../tiers/tier-room.ts';
 import { invalidTiering } from '../tiers/tier-rules.ts';
 import type { TierContext } from '../tiers/tier-rules.ts';
 import type { TopicTotals } from './topic-totals.ts';
@@ -188,7 +191,7 @@ function createTopic(
   const { importing } = topic;
   const refused =
     refuseName(topic.name, existing?.name ?? similar) ??
-    refuseConfigs(configs) ??
+    refuseConfigs(image, configs) ??
     refuseQueue(image, configs) ??
     (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
   if (refused !== null) return refused;
@@ -200,7 +203,7 @@ function createTopic(
   const conflict = invalidKeyLimit(candidate, assignments.length) ?? invalidTiering(image, candidate, context);
   if (conflict !== null) return refusal('invalid-config', conflict);
   const addition = additionOf(configured, 1, assignments);
-  const full = refuseMemory(image, topic, assignments.length, progress.room, addition);
+  const full = refuseMemory(image, topic, assignments.length, progress.room, addition) ?? (wantsTiering(configured) ? refuseNewTier(image, assignments.length) : null);
   if (full !== null) return full;
   progress.room.take(addition);
   progress.partitionsLeft -= assignments.length;
@@ -336,10 +339,10 @@ function refuseName(name: string, taken: string | undefined): Refusal | null {
   );
 }
 
-function refuseConfigs(configs: readonly TopicConfig[]): Refusal | null {
+function refuseConfigs(image: MetadataImage, configs: readonly TopicConfig[]): Refusal | null {
   const keys = new Set<string>();
   for (const { key, value } of configs) {
-    const invalid = invalidTopicConfig(key, value);
+    const invalid = invalidTopicConfig(key, value) ?? tierConfigAboveLevel(key, value, image.featureLevel);
     if (invalid !== null) return refusal('invalid-config', invalid);
     if (keys.has(key)) return refusal('invalid-config', `${key} is set twice`);
     keys.add(key);

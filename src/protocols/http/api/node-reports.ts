@@ -9,17 +9,20 @@ import type { Partition } from '../../../partition/index.ts';
 import type { Principal } from '../../../security/index.ts';
 import { followerLags } from '../activity-view.ts';
 import { LIST_MAX } from '../admin-view.ts';
-import type { AdminView } from '../admin-view.ts';
+import type { AdminView, UploadView } from '../admin-view.ts';
 import { replicaFaults } from '../health-facts.ts';
 import { integrityView } from '../integrity-view.ts';
 import { linkViews } from '../link-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
+import { NodeTiers } from '../tier-view.ts';
 import { NodeConnections } from './node-connections.ts';
 import { nodeFacts, sessionPage } from './node-sessions.ts';
 import type { NodeFacts, SessionPage, SessionQuery } from './node-sessions.ts';
 import type { NodeSummary, ReplicaLog } from './schemas/index.ts';
 import { addRates, NO_RATE, TopicRates, UNMEASURED } from './topic-rates.ts';
 import type { Rate } from './topic-rates.ts';
+import { withReplica } from './topic-tiers.ts';
+import type { TierUsage } from './topic-tiers.ts';
 
 /** Over the partitions of a topic that the node leads. */
 export interface TopicUsage {
@@ -32,6 +35,7 @@ export interface TopicUsage {
   readonly isUnmeasured?: true;
   /** Of all the node's replicas of the topic. Absent if there are none. */
   faults?: { readonly partition: number; readonly fault: ReplicaFault }[];
+  tier?: TierUsage;
 }
 
 interface ReplicaReport {
@@ -39,6 +43,8 @@ interface ReplicaReport {
   readonly log: Static<typeof ReplicaLog>;
   /** From the leader. */
   readonly followers: readonly { readonly node: number; readonly whyNot: string | null }[];
+  /** From the leader of a tiered partition. */
+  readonly upload?: UploadView | null;
 }
 
 export interface NodeReports {
@@ -73,7 +79,10 @@ export function nodeReports(
   return {
     summary: () => inSlices(view.budget, summary(node, view, rates)),
     topics: (topic) => inSlices(view.budget, usage(node, topic, rates)),
-    replicas: ({ topic, partitions }) => partitions.flatMap((partition) => replicaReport(view, topic, partition)),
+    replicas({ topic, partitions }) {
+      const tiers = new NodeTiers(node);
+      return partitions.flatMap((partition) => replicaReport(view, tiers, topic, partition));
+    },
     rebalances: (group) => node.coordinators.groups.rebalances.of(group),
     groupInstance: groupInstances(node),
     findings,
@@ -165,9 +174,12 @@ function* usage(node: ObservedNode, only: string | null, topicRates: TopicRates)
   };
   for (const { topic, partition, fault } of replicaFaults(node))
     if (topic === (only ?? topic)) (rowOf(topic).faults ??= []).push({ partition, fault });
+  const tiers = new NodeTiers(node);
   yield* eachRow(node.hosting.all(), (partition) => {
-    const { topic } = partition.id;
-    if (topic !== (only ?? topic) || partition.logEnd === 0) return;
+    const { topic, index } = partition.id;
+    if (topic !== (only ?? topic)) return;
+    if (partition.settings.tier !== undefined) rowOf(topic).tier = withReplica(rowOf(topic).tier, tiers, topic, index);
+    if (partition.logEnd === 0) return;
     const row = rowOf(topic);
     if (!leads(partition) && !node.hosting.willLead(partition)) return;
     const { sizeBytes } = partition.replica.log;
@@ -178,10 +190,10 @@ function* usage(node: ObservedNode, only: string | null, topicRates: TopicRates)
   return [...topics.values()];
 }
 
-function replicaReport(view: AdminView, topic: string, partition: number): readonly ReplicaReport[] {
+function replicaReport(view: AdminView, tiers: NodeTiers, topic: string, partition: number): readonly ReplicaReport[] {
   const found = view.partition(topic, partition);
   if (found?.local == null) return [];
   const { logStart, logEnd, highWatermark, bytes, failure } = found.local;
   const followers = found.progress.map(({ node, whyNot }) => ({ node, whyNot }));
-  return [{ partition, log: { logStart, logEnd, highWatermark, bytes, failure }, followers }];
+  return [{ partition, log: { logStart, logEnd, highWatermark, bytes, failure }, followers, upload: tiers.upload(topic, partition) }];
 }

@@ -19,6 +19,7 @@ import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
 import { COPIES_DIFFER, integrityView } from '../integrity-view.ts';
 import { refusedSends, waitingForSpace } from '../space-view.ts';
+import { tierFindings } from '../tier-view.ts';
 import { cpuUse } from './cpu-check.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
@@ -458,5 +459,6 @@ export function checkNode(
     options: orPassed(ignoredOptions(node), 'no client has set an option that is ignored'),
     schedules: schedules(node),
     backups: backups(node),
+    'tiered-storage': tierFindings(node),
   }).flatMap(([check, results]) => results.map((result) => ({ check, node: node.options.config.node, ...result })));
 }

@@ -1,7 +1,7 @@
 /** BackupBegin, BackupRead, BackupRenew and BackupEnd: each request is one call to the node's backups. */
 import { withRetentionInForce } from '../../../config/index.ts';
 import { kafkaErrorOf } from '../../../cluster/controller/index.ts';
-import { encodeImage } from '../../../cluster/metadata/index.ts';
+import { emptyImage, encodeImage } from '../../../cluster/metadata/index.ts';
 import type { NodeValues } from '../../../cluster/metadata/index.ts';
 import { API_TABLE, BACKUP_READ_BYTES_MAX, errorCode } from '../../../kafka-wire/index.ts';
 import type { Encodable, ErrorName } from '../../../kafka-wire/index.ts';
@@ -50,8 +50,8 @@ export function backupHandlers(backups: NodeBackups, values: NodeValues): readon
       if (result.kind !== 'cut') return respond({ ...statusOf(result), cut: null });
       const { time, image, topics, skipped } = result;
       const settings = comparedSettings(withRetentionInForce(image, values));
-      // Mirrors hold the credentials of other clusters, and are not restored.
-      const metadata = encodeImage({ ...image, mirrors: new Map() });
+      // Mirrors hold the credentials of other clusters, and are not restored. Nor are the ranges of tiers, which can be many.
+      const metadata = encodeImage({ ...image, mirrors: new Map(), tiers: emptyImage().tiers });
       return respond({
         ...OK,
         cut: { clusterId: image.clusterId ?? '', time, metadataEnd: image.end, metadata, topics, skipped, settings },

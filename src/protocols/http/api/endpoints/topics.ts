@@ -23,6 +23,7 @@ import { caveatIf, caveats, changeResult, lossCaveat } from '../outcomes.ts';
 import * as schemas from '../schemas/index.ts';
 import { Changed, Count, Done, input, MissingNodes, oneOf, Page, Search, Warning } from '../schemas/index.ts';
 import { addRates, NO_RATE, UNMEASURED } from '../topic-rates.ts';
+import { partitionTierRow, tierSummary } from '../topic-tiers.ts';
 
 type Summary = Static<typeof schemas.TopicSummary>;
 type NodeUsage = TopicUsage & { readonly node: number };
@@ -117,6 +118,7 @@ function summarize({ image, staleness, silent }: Observation, topic: Topic, usag
     health,
     records: usage.reduce((sum, { records }) => sum + records, 0),
     bytes,
+    tier: tierSummary(image, topic, usage),
     skew: bytes === 0 ? null : Math.round((100 * largest * partitions.length) / bytes) / 100,
     rates: usage.map(({ rates }) => rates).reduce(addRates, NO_RATE),
     caveats: caveats({
@@ -241,7 +243,8 @@ const partitions = endpoint({
           partition: facts[partition],
           nodes: holders(silent, [record]),
         });
-        return { partition, leader, term, isr, underReplicated: faulty.underReplicated.length > 0, health, replicas };
+        const [underReplicated, tier] = [faulty.underReplicated.length > 0, partitionTierRow(image, record, reportOf(leader))];
+        return { partition, leader, term, isr, underReplicated, health, tier, replicas };
       });
     return { total: all.length, partitions: rows };
   },

@@ -36,6 +36,31 @@ export const WriteRates = Type.Object({
   }),
 });
 
+export const UploadLag = Type.Object(
+  {
+    records: Count,
+    bytes: Type.Integer({ description: 'An estimate.' }),
+    ms: Type.Integer({ description: 'The longest time that an upload has been due without progress.' }),
+  },
+  { description: 'The committed records that are not uploaded.' },
+);
+
+export const TopicTier = Type.Object({
+  storeBytes: Type.Integer({ description: 'Uploaded records count here, also while they are still on disk.' }),
+  lag: UploadLag,
+  problems: Type.Array(Type.String(), { description: 'The kinds of open problems. `doctor` has their details.' }),
+  caveats: caveatsOf('lag'),
+});
+
+export const PartitionTier = Type.Object({
+  logStart: nullable(Count, 'The first offset in either tier. Null if only the leader knows it, and did not respond.'),
+  localStart: nullable(Count, "The first offset on the leader's disk. Null if it did not respond."),
+  tieredEnd: Count,
+  storeBytes: Count,
+  verifiedEnd: nullable(Count, "The store's copy has been read back up to here. Null if the leader did not report it."),
+  lag: nullable(UploadLag, 'Null if the leader did not report it.'),
+});
+
 export const TopicSummary = Type.Object({
   ...QueueName.properties,
   instance: Instance,
@@ -52,7 +77,8 @@ export const TopicSummary = Type.Object({
   leaderless: Count,
   health: Health,
   records: Type.Integer({ description: 'Offsets between the log starts and the high watermarks.' }),
-  bytes: Type.Integer({ description: 'Of the leaders; each replica holds about as much.' }),
+  bytes: Type.Integer({ description: "On the leaders' disks; each replica holds about as much." }),
+  tier: nullable(TopicTier, 'Null unless the topic is tiered.'),
   skew: nullable(Type.Number(), 'The largest partition divided by the mean. Null for an empty topic.'),
   rates: Rates,
   caveats: caveatsOf('records', 'bytes', 'skew', 'rates'),
@@ -66,7 +92,7 @@ export const Topics = Type.Object({
 });
 
 export const ReplicaLog = Type.Object({
-  logStart: Count,
+  logStart: Type.Integer({ description: 'The first offset on this disk.' }),
   logEnd: Count,
   highWatermark: Count,
   bytes: Count,
@@ -83,6 +109,7 @@ export const Partitions = Type.Object({
       isr: Nodes,
       underReplicated: Type.Boolean(),
       health: Health,
+      tier: nullable(PartitionTier, 'Null unless the topic is tiered.'),
       replicas: Type.Array(
         Type.Object({
           node: Count,
