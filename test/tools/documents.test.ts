@@ -98,7 +98,6 @@ const configRow = ({ key, type, default: value, doc }: ConfigDefinition): string
 const isQueueConfig = ({ key }: ConfigDefinition): boolean => key.startsWith('queue.');
 /** These are described once for all their keys, instead of in rows. */
 const isPortSetting = (key: string): boolean => /^(?!(kafka|peer|admin|advertised)\.).+\.(host|port|tls)$/.test(key);
-const isTieredConfig = ({ key }: ConfigDefinition): boolean => /^(local\.retention|remote)\./.test(key);
 const PRIVATE_KEYS_FROM = 21_000;
 const topicDefaults = TOPIC_CONFIGS.filter(({ clusterKey }) => clusterKey !== null);
 
@@ -111,11 +110,7 @@ const tables: readonly (readonly [page: string, header: string, rows: readonly s
       .filter(([key]) => !isPortSetting(key))
       .map(([key, each]) => row(code(key), defaultOf(each.default), allowedSetting(each.kind), describeMeaning(each))),
   ],
-  [
-    'docs/reference/settings.md',
-    '| topic config | default | allowed | meaning |',
-    TOPIC_CONFIGS.filter((each) => !isTieredConfig(each)).map(configRow),
-  ],
+  ['docs/reference/settings.md', '| topic config | default | allowed | meaning |', TOPIC_CONFIGS.map(configRow)],
   [
     'docs/reference/settings.md',
     '| broker config | default | allowed | meaning |',
@@ -197,6 +192,7 @@ describe('documents', () => {
       'link-view',
       'load-metrics',
       'memory-view',
+      'tier-view',
     ].map((name) => read(`src/protocols/http/${name}.ts`));
     const all = source.join('').match(/(?<=\b(?:gauge|counter|counterIfKnown|histogram)\(\s*')\w+/g) ?? [];
     const rows = rowsUnder(read('docs/operate/monitoring.md'), '| subject | metrics |');

@@ -177,9 +177,26 @@ function sizes(
 
 const PARTITION_HEADERS = ['partition', 'leader', 'term', 'replicas', 'isr', 'elr', 'high watermark', 'end offset'];
 
-function partitionTable(rows: readonly (readonly Cell[])[], isTiered: boolean): string {
+type PartitionRow = TopicDescription['partitions'][number] &
+  Readonly<Record<'highWatermark' | 'endOffset' | 'bytes' | 'skew', number | null>>;
+
+function partitionTable(partitions: readonly PartitionRow[], isTiered: boolean): string {
+  const rows = partitions.map((each) => [
+    each.partition,
+    each.leader,
+    each.term,
+    each.replicas,
+    each.isr,
+    each.elr,
+    each.highWatermark,
+    each.endOffset,
+    bytesText(each.bytes),
+    each.skew === null ? null : `${each.skew.toFixed(2)}x`,
+  ]);
   const size = isTiered ? 'on disk' : 'bytes';
-  return table([...PARTITION_HEADERS, size, 'skew'], rows, { drop: ['elr', 'skew', 'end offset', 'term', size, 'high watermark'] });
+  return table([...PARTITION_HEADERS, size, 'skew'], rows, {
+    drop: ['elr', 'skew', 'end offset', 'term', size, 'high watermark'],
+  });
 }
 
 /** The topic's own configs; null if it has none. */
@@ -239,18 +256,6 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     tier,
     health,
   };
-  const rows = partitions.map((each) => [
-    each.partition,
-    each.leader,
-    each.term,
-    each.replicas,
-    each.isr,
-    each.elr,
-    each.highWatermark,
-    each.endOffset,
-    bytesText(each.bytes),
-    each.skew === null ? null : `${each.skew.toFixed(2)}x`,
-  ]);
   const head = facts([
     ['topic', name],
     ...(queueLabel(names) === name ? [] : [['known as', queueLabel(names)] as const]),
@@ -261,7 +266,10 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     ...(tier === null ? [['size', bytesText(bytes)] as const] : tierFacts(bytes, tier)),
     ['configs', configText(set)],
   ]);
-  const tables = (): readonly string[] => [partitionTable(rows, tier !== null), ...(tier === null ? [] : [tierTable(partitions)])];
+  const tables = (): readonly string[] => [
+    partitionTable(partitions, tier !== null),
+    ...(tier === null ? [] : [tierTable(partitions)]),
+  ];
   await show(context, { value, items: partitions, table: () => [head, ...tables()].join('\n\n') });
 }
 

@@ -124,7 +124,8 @@ export interface ClusterStatusView {
   /** Absent in a past status, and while the node has no metadata replica. */
   readonly voterContact?: VoterContact;
   /**
-   * Present while settings differ between nodes, a replaced node calls, or tiered storage has a problem. They do not change the verdict, which
+   * Present while settings differ between nodes, a replaced node calls, or tiered storage has a problem. They do not
+   * change the verdict, which
    * rolling restarts wait for.
    */
   readonly warnings?: readonly string[];

@@ -36,7 +36,7 @@ export function addLag(left: UploadLag, right: UploadLag): UploadLag {
 }
 
 function lagOf({ lagRecords, lagBytes, lagMs }: TierPartitionStatus): UploadLag {
-  return { records: lagRecords, bytes: lagBytes, ms: Math.round(lagMs) };
+  return { records: lagRecords, bytes: Math.round(lagBytes), ms: Math.round(lagMs) };
 }
 
 const usesTiering = (node: TierNode): boolean =>

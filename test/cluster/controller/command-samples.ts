@@ -26,6 +26,10 @@ const schema = {
   ...{ fingerprint: 'f', normalizedFingerprint: 'n', guid: 'g', context: 'c', ruleSet: 'r' },
 };
 const ofTopic = { version: 1, topicId: 't' };
+const ofTier = { ...place, tierId: 'i', leaderTerm: 4 };
+const range = { base: 0, end: 7, indexDigest: 'd', indexBytes: 9, bytes: 99, maxTimestamp: -1, startedAt: 5 };
+const terms = [{ term: 4, start: 0 }];
+const spanning = [{ producerId: 5, producerEpoch: 0, firstOffset: 2, committed: true }];
 
 /** The fields of each kind's samples. */
 export const SAMPLES: Record<string, readonly object[]> = {
@@ -63,7 +67,13 @@ export const SAMPLES: Record<string, readonly object[]> = {
     },
   ],
   'allocate-producer-ids': [life],
+  'record-upload': [{ ...ofTier, range, extendsDigest: 'e', terms, spanning }],
+  'replace-tier-index': [{ ...ofTier, range, replacesDigest: 'e' }],
+  'adopt-tier-ranges': [{ ...ofTier, ranges: [range], logStart: 1, terms, spanning }],
+  'raise-log-start': [{ ...ofTier, logStart: 1, clearedHolds: ['b'], lastTerm: 4, spanning }],
+  'forget-tier': [{ tierId: 'i' }],
   'create-topics': [
+    { topics: [], validateOnly: false, store: { id: 's' } },
     {
       topics: [
         {
@@ -88,6 +98,7 @@ export const SAMPLES: Record<string, readonly object[]> = {
     { topics: [{ name: 't', count: 2, assignments: [[1]], importOwner: owner }], validateOnly: false },
   ],
   'alter-configs': [
+    { resources: [], validateOnly: false, store: { problem: 'p' } },
     {
       resources: [
         {

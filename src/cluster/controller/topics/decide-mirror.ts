@@ -435,7 +435,12 @@ function updateCopy(
   return result?.kind === 'refused' ? result.refusal.message : [...added.records, ...records];
 }
 
-function configRecords(image: MetadataImage, { settings }: Mirror, copy: Topic, { configs }: SourceTopic): Records | string {
+function configRecords(
+  image: MetadataImage,
+  { settings }: Mirror,
+  copy: Topic,
+  { configs }: SourceTopic,
+): Records | string {
   const wanted = new Map(configs.map(({ key, value }) => [key, value]));
   const invalid =
     configs.map(({ key, value }) => invalidTopicConfig(key, value)).find((each) => each !== null) ??

@@ -203,7 +203,9 @@ function createTopic(
   const conflict = invalidKeyLimit(candidate, assignments.length) ?? invalidTiering(image, candidate, context);
   if (conflict !== null) return refusal('invalid-config', conflict);
   const addition = additionOf(configured, 1, assignments);
-  const full = refuseMemory(image, topic, assignments.length, progress.room, addition) ?? (wantsTiering(configured) ? refuseNewTier(image, assignments.length) : null);
+  const full =
+    refuseMemory(image, topic, assignments.length, progress.room, addition) ??
+    (wantsTiering(configured) ? refuseNewTier(image, assignments.length) : null);
   if (full !== null) return full;
   progress.room.take(addition);
   progress.partitionsLeft -= assignments.length;

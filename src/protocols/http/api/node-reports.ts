@@ -195,5 +195,12 @@ function replicaReport(view: AdminView, tiers: NodeTiers, topic: string, partiti
   if (found?.local == null) return [];
   const { logStart, logEnd, highWatermark, bytes, failure } = found.local;
   const followers = found.progress.map(({ node, whyNot }) => ({ node, whyNot }));
-  return [{ partition, log: { logStart, logEnd, highWatermark, bytes, failure }, followers, upload: tiers.upload(topic, partition) }];
+  return [
+    {
+      partition,
+      log: { logStart, logEnd, highWatermark, bytes, failure },
+      followers,
+      upload: tiers.upload(topic, partition),
+    },
+  ];
 }

@@ -243,7 +243,10 @@ const partitions = endpoint({
           partition: facts[partition],
           nodes: holders(silent, [record]),
         });
-        const [underReplicated, tier] = [faulty.underReplicated.length > 0, partitionTierRow(image, record, reportOf(leader))];
+        const [underReplicated, tier] = [
+          faulty.underReplicated.length > 0,
+          partitionTierRow(image, record, reportOf(leader)),
+        ];
         return { partition, leader, term, isr, underReplicated, health, tier, replicas };
       });
     return { total: all.length, partitions: rows };
