@@ -1,7 +1,7 @@
 /** What can be wrong with a partition, worst first. A new kind of fault is one more rule. */
 
 /** What only the node that holds a replica knows. */
-export type ReplicaFault = 'damaged' | 'differs' | 'unwritable';
+export type ReplicaFault = 'damaged' | 'differs' | 'unwritable' | 'tier-damaged';
 
 export interface PartitionFacts {
   /** It has a leader that is not fenced. */
@@ -10,6 +10,8 @@ export interface PartitionFacts {
   /** The in-sync replicas that an acks=all write needs. */
   readonly required: number;
   readonly replicationFactor: number;
+  /** It is tiered, and its leader does not serve until it has listed the store. */
+  readonly awaitsListing?: boolean;
   readonly reported?: readonly { readonly node: number; readonly fault: ReplicaFault }[];
 }
 
@@ -56,6 +58,12 @@ export const PARTITION_RULES = {
     describe: ({ required }) => `writes need ${required} in-sync replica${required === 1 ? '' : 's'}`,
     summary: '# partition(s) below min.insync.replicas',
   },
+  awaitingListing: {
+    verdict: 'unavailable',
+    applies: ({ awaitsListing }) => awaitsListing === true,
+    describe: () => 'waiting for a listing of the store',
+    summary: '# partition(s) waiting for a listing of the store',
+  },
   unwritable: reportedRule('unwritable', 'unavailable', 'the disk is full or has failed', '# unwritable partition(s)'),
   underReplicated: {
     verdict: 'degraded',
@@ -65,6 +73,12 @@ export const PARTITION_RULES = {
   },
   damaged: reportedRule('damaged', 'degraded', 'damaged records', '# partition(s) with damaged records'),
   differs: reportedRule('differs', 'degraded', 'copies differ', '# partition(s) whose copies differ'),
+  tierDamaged: {
+    verdict: 'degraded',
+    applies: ({ reported }) => reported?.some(({ fault }) => fault === 'tier-damaged') === true,
+    describe: () => 'damaged or differing records in the store',
+    summary: '# partition(s) with damaged or differing records in the store',
+  },
 } satisfies Record<string, PartitionRule>;
 
 export type PartitionFault = keyof typeof PARTITION_RULES;

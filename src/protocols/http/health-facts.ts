@@ -4,13 +4,14 @@ import { mapRows } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
 import { hasFault } from '../../cluster/health/index.ts';
 import type { PartitionFacts, ReplicaFault } from '../../cluster/health/index.ts';
-import { replicationFactorOf, requiredReplicas } from '../../cluster/metadata/index.ts';
+import { partitionTier, replicationFactorOf, requiredReplicas } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../cluster/metadata/index.ts';
 import { groupName } from '../../partition/index.ts';
 import type { NodeServices } from '../index.ts';
 import type { PartitionName } from './admin-view.ts';
 import type { ObservedNode } from './observed-node.ts';
 import { refusingPartitions } from './space-view.ts';
+import { tierDamage } from './tier-view.ts';
 
 export function liveLeader(image: MetadataImage, { leader }: Partition): number | null {
   return leader !== null && image.brokers.get(leader)?.fenced === false ? leader : null;
@@ -28,6 +29,7 @@ export function partitionFacts(
     inSync: partition.isr.length,
     required: requiredReplicas(image, topic, partition),
     replicationFactor: replicationFactorOf(partition),
+    awaitsListing: partitionTier(image, topic.id, partition.index)?.needsListing === true,
   };
 }
 
@@ -70,5 +72,6 @@ export function replicaFaults(node: ObservedNode): readonly (PartitionName & { r
       return name === null ? [] : { ...name, fault };
     });
   const unwritable = refusingPartitions(node).map(({ replica }) => replica);
-  return [...among(damage, 'damaged'), ...among(mismatches, 'differs'), ...among(unwritable, 'unwritable')];
+  const inStore = tierDamage(node).map(({ topic, partition }) => ({ topic, partition, fault: 'tier-damaged' }) as const);
+  return [...among(damage, 'damaged'), ...among(mismatches, 'differs'), ...among(unwritable, 'unwritable'), ...inStore];
 }

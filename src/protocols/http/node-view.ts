@@ -63,7 +63,7 @@ import { refusedSends, waitingForSpace, writeFailure } from './space-view.ts';
 import type { LagReport } from '../../coordinators/index.ts';
 import { linkMetrics, linkViews } from './link-view.ts';
 import { loadMetrics } from './load-metrics.ts';
-import { NodeTiers, tierMetrics, tierWarningLines } from './tier-view.ts';
+import { NodeTiers, tierDamageLines, tierMetrics, tierWarningLines } from './tier-view.ts';
 
 function namesOf(partitions: readonly PartitionName[]): BoundedList<PartitionName> {
   return boundedList(partitions.map(({ topic, partition }) => ({ topic, partition })));
@@ -471,6 +471,6 @@ function ownFindings(observed: ObservedNode): NodeFindings {
     node: observed.options.config.node,
     refusedSends: refusedSends(observed),
     waitingForSpace: waitingForSpace(observed),
-    damage: integrityView(observed).problems,
+    damage: [...integrityView(observed).problems, ...tierDamageLines(observed)],
   };
 }

@@ -5,7 +5,7 @@ import type { Finding } from '../../operations/index.ts';
 import { gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { TierPartitionStatus, TierProblem, TierProblemKind } from '../../tier/index.ts';
-import type { TierView, UploadLag, UploadView } from './admin-view.ts';
+import type { PartitionName, TierView, UploadLag, UploadView } from './admin-view.ts';
 import type { ObservedNode } from './observed-node.ts';
 
 type TierNode = Pick<ObservedNode, 'tier' | 'image' | 'options'>;
@@ -105,7 +105,24 @@ function problemFindings(problems: NodeTiers['problems'], perKind: number): read
   });
 }
 
-/** For the cluster's status. They leave its verdict alone, because local reads and writes continue. */
+const DAMAGE: ReadonlySet<TierProblemKind> = new Set(['damaged-object', 'copies-differ', 'missing-offsets']);
+
+/** These degrade the health, like damage on a disk. */
+export function tierDamage(node: TierNode): readonly PartitionName[] {
+  return node.tier
+    .status()
+    .problems.flatMap(({ kind, topic, partition }) =>
+      DAMAGE.has(kind) && topic !== undefined && partition !== undefined ? { topic, partition } : [],
+    );
+}
+
+export function tierDamageLines(node: TierNode): readonly string[] {
+  const names = [...new Set(tierDamage(node).map(({ topic, partition }) => `${topic}-${partition}`))];
+  const more = names.length > 1 ? ` and ${names.length - 1} more partitions` : '';
+  return names.length === 0 ? [] : [`the store has damaged or differing records of ${names[0]}${more}`];
+}
+
+/** For the cluster's status. A store that is down leaves its verdict alone, so that nodes can be restarted to correct it. */
 export function tierWarningLines(node: TierNode): readonly string[] {
   if (!usesTiering(node)) return [];
   return problemFindings(new NodeTiers(node).problems, 1).map(({ message, fix }) => `${message}; ${fix}`);

@@ -69,7 +69,7 @@ export const SAMPLES: Record<string, readonly object[]> = {
   'allocate-producer-ids': [life],
   'record-upload': [{ ...ofTier, range, extendsDigest: 'e', terms, spanning }],
   'replace-tier-index': [{ ...ofTier, range, replacesDigest: 'e' }],
-  'adopt-tier-ranges': [{ ...ofTier, ranges: [range], logStart: 1, terms, spanning }],
+  'adopt-tier-ranges': [{ ...ofTier, ranges: [range], uploaderTerm: 4, logStart: 1, terms, spanning }],
   'raise-log-start': [{ ...ofTier, logStart: 1, clearedHolds: ['b'], lastTerm: 4, spanning }],
   'forget-tier': [{ tierId: 'i' }],
   'create-topics': [
