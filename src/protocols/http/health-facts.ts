@@ -72,6 +72,8 @@ export function replicaFaults(node: ObservedNode): readonly (PartitionName & { r
       return name === null ? [] : { ...name, fault };
     });
   const unwritable = refusingPartitions(node).map(({ replica }) => replica);
-  const inStore = tierDamage(node).map(({ topic, partition }) => ({ topic, partition, fault: 'tier-damaged' }) as const);
+  const inStore = tierDamage(node).map(
+    ({ topic, partition }) => ({ topic, partition, fault: 'tier-damaged' }) as const,
+  );
   return [...among(damage, 'damaged'), ...among(mismatches, 'differs'), ...among(unwritable, 'unwritable'), ...inStore];
 }
