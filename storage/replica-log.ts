@@ -59,6 +59,8 @@ export interface LogSettings {
   readonly life: LogLife;
 }
 
+export type RetentionLimits = Pick<LogSettings, 'retentionMs' | 'retentionBytes'>;
+
 /** When segments are closed and compacted. Milliseconds. */
 export interface LogLife {
   /** Age at which a segment is closed although it is not full, less a part of `segmentJitterMs`; null: never. */
@@ -283,9 +285,9 @@ export interface ReplicaLog extends Removals {
   findMaxTimestamp(end: Offset, start?: Offset): Promise<TimestampedOffset | null>;
   /**
    * Where the log could begin by retention, at most `highWatermark`; null when nothing is to go. Persist it as
-   * `logStart`; segments below are then deleted.
+   * `logStart`; segments below are then deleted. `limits` replace the log's own, also if its policy does not delete.
    */
-  retentionTarget(wallNow: number, highWatermark: Offset): Offset | null;
+  retentionTarget(wallNow: number, highWatermark: Offset, limits?: RetentionLimits): Offset | null;
   /** The end offsets of all segments but the active one, ascending. */
   closedSegmentEnds(): readonly Offset[];
   /** Oldest first, with the active segment. */

@@ -47,8 +47,12 @@ type AppendRequest = Encodable<typeof API_TABLE.importAppend.schema.request>;
 /** Longer than the node waits for the controller or for a commit. */
 const TIMEOUT_MS = 35_000;
 const DELETE_WAIT_MS = 15_000;
+const THROTTLED_MS = 250;
 /** One CreateTopics command is one batch of the metadata log. */
 const PARTITIONS_PER_REQUEST = 1000;
+
+const isThrottled = (error: unknown): boolean =>
+  error instanceof ClientError && error.code === 'THROTTLING_QUOTA_EXCEEDED';
 
 function inRequests(topics: readonly NewImportedTopic[]): readonly (readonly NewImportedTopic[])[] {
   const groups: NewImportedTopic[][] = [];
@@ -210,10 +214,19 @@ export class ImportAdmin {
       }
     }
     await previous;
-    return client.retry(async () => {
+    const attempt = async (): Promise<number> => {
       await client.refresh([topic]);
       return this.#attempt(topic, request);
-    });
+    };
+    // The leader of a tiered topic throttles for as long as its uploads are making room, which the timeout does not limit.
+    for (;;) {
+      try {
+        return await client.retry(attempt, client.callTimeoutMs, isThrottled);
+      } catch (error) {
+        if (!isThrottled(error)) throw error;
+        await client.sleep(THROTTLED_MS);
+      }
+    }
   }
 
   async #attempt(topic: string, request: AppendRequest): Promise<number> {

@@ -57,6 +57,7 @@ const NOT_SETTINGS = [
   'FLOTILLA_SASL_PASSWORD',
   'FLOTILLA_HOME',
   'FLOTILLA_DEBUG',
+  'FLOTILLA_TEST_THRESHOLDS',
   'FLOTILLA_TEST_TIERING',
 ];
 /** Kubernetes and Docker links set NAME_PORT=tcp://…, so a Service named flotilla-admin collides with FLOTILLA_ADMIN_PORT. */

@@ -1,4 +1,4 @@
-/** Loads the tier engine on a node that has a store. The build gives it a bundle of its own. */
+/** Loads the tier engine on a node that has a store, or should have one. The build gives it a bundle of its own. */
 import { millis } from '../../raft/index.ts';
 import type { MetricSample } from '../platform/metrics/index.ts';
 import type { TierEngine, TierHost, TierService, TierStatus } from '../tier/index.ts';
@@ -35,7 +35,8 @@ export class LazyTier implements TierService {
   onImage(): void {
     if (this.#isClosed) return;
     if (this.#engine !== null) return this.#engine.reconcile();
-    if (this.#isLoading || this.#host.options.config.store === undefined) return;
+    const isNeeded = this.#host.options.config.store !== undefined || this.#host.image().tiers.partitions.size > 0;
+    if (this.#isLoading || !isNeeded) return;
     this.#isLoading = true;
     void this.#load();
   }

@@ -121,6 +121,17 @@ async function readConfiguration({ files, flags }: Arguments): Promise<ReadSetti
   return { ...read, settings: await withBootstrapPassword(read.settings) };
 }
 
+/** Tests of real nodes make sizes small with `FLOTILLA_TEST_THRESHOLDS=tierChunk=65536,tierCheckMs=500`. See `Thresholds`. */
+function testThresholds(): Pick<NodeConfig, 'thresholds'> {
+  const pairs = process.env['FLOTILLA_TEST_THRESHOLDS']?.split(',');
+  if (pairs === undefined) return {};
+  const invalid = pairs.find((pair) => !/^\w+=[1-9]\d*$/.test(pair));
+  if (invalid !== undefined) return refuse(CONFIG, `FLOTILLA_TEST_THRESHOLDS has "${invalid}"`, 'write NAME=NUMBER');
+  return {
+    thresholds: Object.fromEntries(pairs.map((pair) => pair.split('=')).map(([name, value]) => [name, Number(value)])),
+  };
+}
+
 function configure(read: ReadSettings): Configured {
   const made = nodeConfig(read);
   if (made.kind === 'invalid') return refuse(CONFIG, `bad configuration:\n  ${made.problems.join('\n  ')}`, '');
@@ -128,7 +139,7 @@ function configure(read: ReadSettings): Configured {
   const limits = { ...made.config.limits, openFilesMax: segmentFilesMax(made.config.limits, openFileLimit()) };
   const refusesTiering = process.env['FLOTILLA_TEST_TIERING'] !== '1';
   return {
-    config: { ...made.config, dataDirectory, limits, refusesTiering },
+    config: { ...made.config, ...testThresholds(), dataDirectory, limits, refusesTiering },
     settings: read.settings,
     warnings: read.warnings,
   };

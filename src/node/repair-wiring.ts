@@ -115,7 +115,7 @@ function givingWay(node: RepairingNode): (group: GroupId, outcome: RepairOutcome
     // The next leader may not be that peer. After an unclean election, a peer may report the start of a log that it has given up.
     const { role } = partition.replica.core;
     if (isDeleted && role.kind === 'leader')
-      partition.advanceLogStart(Math.min(peerStart, role.termStart, partition.highWatermark));
+      partition.starts.advanceLocal(Math.min(peerStart, role.termStart, partition.highWatermark));
     const cause = isDeleted ? 'its peers have deleted those records' : 'one of its segments begins inside a batch';
     node.hosting.stepAside(group, `its damage cannot be repaired: ${outcome.error ?? cause}`);
   };

@@ -43,11 +43,13 @@ export type { NamedRange, VerifyReport, VerifyResult } from './scrub/verify-job.
 export { QuorumGroups } from './quorum/quorum-groups.ts';
 export { replicationLimits } from './hosting/replication-limits.ts';
 export type { ImportRun } from './writes/imported-batches.ts';
-export type { ImportEnd, ImportOutcome } from './writes/partition-import.ts';
+export type { ImportEnd, ImportOutcome, ImportWait } from './writes/partition-import.ts';
 export { importedProducerId, isImportedProducer } from './producers/producer.ts';
 export { NodeBackups } from './backup/node-backups.ts';
 export type { BackupFailure } from './backup/node-backups.ts';
 export type { CutReadResult } from './backup/read-cut.ts';
+export { producerEntryOf } from './producers/producer-entry.ts';
+export type { TierMaintenance } from './tier-hooks.ts';
 export { windowBatches } from './producers/producer-window.ts';
 export { AbortMemory } from './transactions/abort-memory.ts';
 export { ProducerMemory } from './producers/producer-memory.ts';

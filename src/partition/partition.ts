@@ -20,6 +20,7 @@ import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
 import { OPENING } from './hosting/replica-stage.ts';
 import type { ReplicaState } from './hosting/replica-stage.ts';
+import { LogStart } from './maintenance/log-start.ts';
 import { abortedIn } from './transactions/aborted-index.ts';
 import type { BatchOrigin } from './writes/admission.ts';
 import type { ForwardMark } from './producers/forward-marks.ts';
@@ -34,7 +35,7 @@ import type {
 } from './outcome.ts';
 import type { ImportRun } from './writes/imported-batches.ts';
 import { PartitionImport } from './writes/partition-import.ts';
-import type { ImportEnd, ImportOutcome } from './writes/partition-import.ts';
+import type { ImportEnd, ImportOutcome, ImportWait } from './writes/partition-import.ts';
 import type { PartitionSettings } from './partition-settings.ts';
 import { PartitionWrites } from './writes/partition-writes.ts';
 import type { Leading } from './writes/partition-writes.ts';
@@ -139,6 +140,7 @@ export class Partition {
   readonly traffic: TopicTraffic;
   /** Null on plain topics. */
   queueHooks: QueueHooks | null = null;
+  readonly starts: LogStart;
   readonly #hooks: PartitionHooks;
   readonly #producers: ProducerTracker;
   readonly #writes: PartitionWrites;
@@ -150,8 +152,6 @@ export class Partition {
   #leading: Leading | null = null;
   #highWatermark: Offset = toOffset(0);
   #state: ReplicaState = OPENING;
-  /** Where this leader is to move the log start once no pin holds it back. */
-  #wantedLogStart = 0;
   #toldVotersEnd = 0;
   #tier: PartitionTier | null = null;
   /** The leadership in which nothing may be written yet; 0: none. */
@@ -167,6 +167,7 @@ export class Partition {
     this.traffic = traffic;
     this.#settings = settings;
     this.#hooks = hooks;
+    this.starts = new LogStart(this, () => hooks.tier?.maintenance?.wake(this));
     this.#producers = new ProducerTracker({
       replica: () => this.replica,
       peers: () => hooks.producerPeers?.(id) ?? null,
@@ -180,7 +181,7 @@ export class Partition {
       highWatermark: () => this.#highWatermark,
       onProgress: () => {
         this.#reportPins();
-        this.advanceLogStart(this.#wantedLogStart);
+        this.starts.advance();
         // Readers of committed transactions wait for it.
         this.#wake();
       },
@@ -193,7 +194,7 @@ export class Partition {
   attach(replica: Replica): void {
     this.#replica = replica;
     replica.beforeTrim = (logStart) => this.#producers.beforeTrim(logStart);
-    replica.mayTrim = (logStart) => this.queueHooks?.mayTrim(logStart) ?? true;
+    replica.mayTrim = (logStart) => this.starts.mayFollow(logStart) && (this.queueHooks?.mayTrim(logStart) ?? true);
     this.#highWatermark = replica.highWatermark;
     if (this.failed !== null || this.#settings.queue === undefined) return;
     this.#producers.load();
@@ -243,11 +244,11 @@ export class Partition {
   }
   /** Where the logs of all replicas that count begin, durably; null while this leader does not know, or leads no more. */
   lowWatermark(): Offset | null {
-    return this.replica.lowWatermark;
+    return this.starts.lowWatermark();
   }
   /** Calls back, later, when the low watermark is at or above `to` or leadership is lost; the result takes it back. */
   whenLowWatermark(to: Offset, done: (result: 'reached' | 'lost') => void): () => void {
-    return this.replica.whenLowWatermark(to, done);
+    return this.starts.whenLowWatermark(to, done);
   }
   /** Whether records may be deleted by request: not where only newer ones may take their place, nor on a queue or importing topic. */
   get deletes(): boolean {
@@ -272,7 +273,7 @@ export class Partition {
   /** The source has committed that it will not send this batch again. */
   settleForward(mark: ForwardMark): void {
     this.#producers.state.forwards.settle(mark);
-    this.advanceLogStart(this.#wantedLogStart);
+    this.starts.advance();
   }
 
   get lacksReplicasForSends(): boolean {
@@ -299,18 +300,24 @@ export class Partition {
   }
 
   onHoldReleased(): void {
-    if (this.#leading !== null && this.#wantedLogStart > this.localStart) this.advanceLogStart(this.#wantedLogStart);
+    this.starts.advance();
   }
 
   /** At the leader: deletes the records below `to`. Stops at `forwardPin` and for a backup, and continues when they release it. */
   advanceLogStart(to: number): void {
-    if (this.#leading === null) return;
-    this.#wantedLogStart = Math.max(this.#wantedLogStart, to);
-    if (this.isHeld) return;
-    // The source of an import has settled every batch below its log start.
-    const pin = this.#settings.importing === undefined ? this.forwardPin : null;
-    const allowed = Math.min(this.#wantedLogStart, pin ?? Infinity);
-    if (allowed > this.localStart) this.replica.input({ kind: 'advance-log-start', to: toOffset(allowed) });
+    this.starts.advance(to);
+  }
+
+  /** At the leader: deletes what the total retention no longer keeps. */
+  enforceRetention(wallNow: number): void {
+    if (this.#tier !== null) return this.#hooks.tier?.maintenance?.enforceRetention(this);
+    const to = this.replica.log.retentionTarget(wallNow, this.#highWatermark);
+    if (to !== null) this.advanceLogStart(to);
+  }
+
+  /** Why an import must wait for uploads; null if it need not. */
+  importWait(): ImportWait | null {
+    return this.#tier === null ? null : (this.#hooks.tier?.maintenance?.importWait(this) ?? null);
   }
 
   #isAvailable(): boolean {
@@ -333,6 +340,8 @@ export class Partition {
   setTier(tier: PartitionTier | null): void {
     if (tier === this.#tier) return;
     this.#tier = tier;
+    // What waited for the controller is now deleted directly.
+    if (tier === null) this.starts.advance();
     this.#wake();
   }
 
@@ -748,7 +757,7 @@ export class Partition {
     if (leads && before?.term === notice.term) return;
     if (before !== null || leads) this.#writes.lose();
     this.#leading = leads ? { term: notice.term, termStart: present(notice.termStart, 'start of the own term') } : null;
-    this.#wantedLogStart = 0;
+    this.starts.reset();
     this.#producers.onRoleChange();
     this.#producers.state.forwards.forgetSettled();
     if (leads) this.#import.abortOpenTransactions();

@@ -11,9 +11,19 @@ import type { PartitionTier } from '../cluster/metadata/index.ts';
 import type { TierUnavailable } from './outcome.ts';
 import type { Partition } from './partition.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
+import type { ImportWait } from './writes/partition-import.ts';
 
 export interface TierHooks {
   reader: TierReader | null;
+  maintenance: TierMaintenance | null;
+}
+
+/** For tiered partitions that this node leads. */
+export interface TierMaintenance {
+  /** The partition wants a higher log start. It is committed in a later turn. */
+  wake(partition: Partition): void;
+  enforceRetention(partition: Partition): void;
+  importWait(partition: Partition): ImportWait | null;
 }
 
 /** A partition, and its tier when the call began. */

@@ -27,6 +27,7 @@ import type {
   PrefixState,
   ReadLimit,
   ReplicaLog,
+  RetentionLimits,
   StoredBatch,
   TimestampedOffset,
 } from '../replica-log.ts';
@@ -348,9 +349,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return failed === null ? this.#reader.findLargest(end, start) : Promise.reject(failed);
   }
 
-  retentionTarget(wallNow: number, highWatermark: Offset): Offset | null {
+  retentionTarget(wallNow: number, highWatermark: Offset, limits?: RetentionLimits): Offset | null {
     const { logStart, logEnd } = this.#facts;
-    return retentionTarget(this.set.segments, this.#settings, { wallNow, highWatermark, logStart, logEnd });
+    const settings = limits === undefined ? this.#settings : { ...this.#settings, ...limits, delete: true };
+    return retentionTarget(this.set.segments, settings, { wallNow, highWatermark, logStart, logEnd });
   }
 
   closedSegmentEnds(): readonly Offset[] {

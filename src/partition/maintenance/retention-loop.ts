@@ -76,8 +76,7 @@ export class RetentionLoop {
       if (partition.leading === null || partition.settings.queue !== undefined) continue;
       const { log } = partition.replica;
       if (log.failure?.kind === 'full') this.#checkSoon(partition.id.topicId);
-      const to = log.retentionTarget(this.#clock.wallNow(), partition.highWatermark);
-      if (to !== null) partition.advanceLogStart(to);
+      partition.enforceRetention(this.#clock.wallNow());
     }
   }
 }

@@ -107,7 +107,7 @@ export class GapWriter {
     progress.isChecking = true;
     await this.write(partition, gaps);
     const { leading, id } = partition;
-    const logStart = partition.lowWatermark() ?? 0;
+    const logStart = partition.replica.lowWatermark ?? 0;
     if (leading !== null && gaps.some(({ end }) => end <= logStart)) {
       const place = { topicId: id.topicId, partition: id.index, leaderTerm: leading.term };
       // If this fails, the next check repeats it.

@@ -15,7 +15,13 @@ import { markerBatch } from './partition-writes.ts';
 import type { PartitionWrites, WrittenPartition } from './partition-writes.ts';
 import { importedProducerId, isImportedProducer } from '../producers/producer.ts';
 
+/** The disks of a tiered topic have no room until uploads have made some. `storage`: those uploads fail. */
+export type ImportWait =
+  | { readonly kind: 'import-waits'; readonly reason: string }
+  | { readonly kind: 'storage'; readonly reason: string };
+
 export type ImportOutcome =
+  | ImportWait
   /** Everything below `end` is committed. */
   | { readonly kind: 'imported'; readonly end: Offset; readonly logStart: Offset }
   /** The run starts above the log end, because an earlier one was lost. Resume at `logEnd`. */
@@ -34,6 +40,7 @@ export interface ImportEnd {
 interface ImportedPartition extends WrittenPartition {
   readonly logEnd: Offset;
   advanceLogStart(to: number): void;
+  importWait(): ImportWait | null;
   lowWatermark(): Offset | null;
   whenLowWatermark(to: Offset, done: (result: 'reached' | 'lost') => void): () => void;
 }
@@ -64,6 +71,8 @@ export class PartitionImport {
       const { logEnd } = this.#partition;
       if (run.from > logEnd) return done({ kind: 'import-gap', logEnd });
       if (!this.#hooks.mayTakeMore()) return done({ kind: 'storage', reason: 'the disk write queue is full' });
+      const wait = run.records.length > 0 ? this.#partition.importWait() : null;
+      if (wait !== null) return done(wait);
       const aborts = this.#abortsInGap(run);
       if (typeof aborts === 'string') return done({ kind: 'import-refused', reason: aborts });
       const batches = importedBatches(run, logEnd + aborts.length);

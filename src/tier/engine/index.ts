@@ -6,13 +6,20 @@ import type { TierStatus } from '../status.ts';
 import type { TierContext, TierPart } from './context.ts';
 import { Deletion } from './delete/index.ts';
 import { TierAdoption } from './leader/index.ts';
+import { LedPartitions } from './led-partitions.ts';
 import { TierProblems } from './problems.ts';
 import { createReads } from './read/index.ts';
 import { GuardedStore, StoreWatch } from './store/index.ts';
 
 /** In the order in which they see an image. */
 function createParts(context: TierContext): readonly TierPart[] {
-  return [new StoreWatch(context), new TierAdoption(context), createReads(context), new Deletion(context)];
+  return [
+    new StoreWatch(context),
+    new TierAdoption(context),
+    new LedPartitions(context),
+    createReads(context),
+    new Deletion(context),
+  ];
 }
 
 export function createTierEngine(host: TierHost): TierEngine {

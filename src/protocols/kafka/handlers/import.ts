@@ -129,6 +129,7 @@ function pendingAppend({ clock }: BrokerView): {
 function responseOf(outcome: ImportOutcome): AppendResponse {
   if (outcome.kind === 'imported') return { errorCode: 0, logEnd: outcome.end };
   if (outcome.kind === 'import-refused') return failure('INVALID_RECORD', outcome.reason);
+  if (outcome.kind === 'import-waits') return failure('THROTTLING_QUOTA_EXCEEDED', outcome.reason);
   if (outcome.kind === 'import-gap')
     return {
       ...failure('OUT_OF_ORDER_SEQUENCE_NUMBER', `the log ends at offset ${outcome.logEnd}`),

@@ -1,0 +1,141 @@
+/** One term in which this node leads a partition of one tier. Whatever was begun for it is cancelled when it ends. */
+import { millis } from '../../../raft/index.ts';
+import type { TierCommand, TierLeader } from '../../cluster/controller/index.ts';
+import type { PartitionTier } from '../../cluster/metadata/index.ts';
+import type { Leading, Partition } from '../../partition/index.ts';
+import { describeStoreError, isStoreError, RetryDelay } from '../../platform/ports/index.ts';
+import type { TierPlace } from '../format/index.ts';
+import type { TierProblem } from '../status.ts';
+import type { TierContext } from './context.ts';
+
+const COMMAND_TIMEOUT_MS = 5000;
+const RETRY_MS = { first: 100, max: 5000 };
+/** A single failure is no news for the operator. */
+const FAILURES_REPORTED = 3;
+
+/** An expected reason for which work stops, and is tried again later. */
+export class Interrupted extends Error {
+  override readonly name = 'Interrupted';
+}
+
+/** Rethrows what is not an expected failure. The log's errors are known by shape, because each bundle has its own classes. */
+export function reasonOf(error: unknown): string {
+  if (isStoreError(error)) return describeStoreError(error);
+  if (error instanceof Interrupted || isLogError(error)) return error.message;
+  throw error;
+}
+
+export const isLogError = (error: unknown): error is Error => error instanceof Error && 'failure' in error;
+
+export class Leadership {
+  readonly partition: Partition;
+  readonly place: TierPlace;
+  /** The fields that every command of this leader has. */
+  readonly sender: TierLeader;
+  readonly #context: TierContext;
+  readonly #leading: Leading;
+  // oxlint-disable-next-line no-restricted-globals -- only `end` aborts it
+  readonly #ending = new AbortController();
+  readonly #reported = new Set<string>();
+  #tier: PartitionTier;
+
+  constructor(context: TierContext, partition: Partition, leading: Leading, tier: PartitionTier) {
+    const { tierId, topicId } = tier;
+    this.partition = partition;
+    this.place = { tierId, partition: tier.partition };
+    this.sender = { ...this.place, topicId, leaderTerm: leading.term };
+    this.#context = context;
+    this.#leading = leading;
+    this.#tier = tier;
+  }
+
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  get isCurrent(): boolean {
+    const { leading, tier } = this.partition;
+    return !this.signal.aborted && leading === this.#leading && tier?.tierId === this.place.tierId;
+  }
+
+  /** The last known one, if the leadership has ended. */
+  get tier(): PartitionTier {
+    const { tier } = this.partition;
+    if (tier?.tierId === this.place.tierId) this.#tier = tier;
+    return this.#tier;
+  }
+
+  requireCurrent(): void {
+    if (!this.isCurrent) throw new Interrupted('the leadership has ended');
+  }
+
+  /** Resolves when this node has applied the change. */
+  async commit(command: TierCommand): Promise<void> {
+    const { host } = this.#context;
+    const timeout = millis(COMMAND_TIMEOUT_MS + host.rpc.allowanceMs);
+    this.requireCurrent();
+    const outcome = await host.client.ask(command, timeout, 'repeatable');
+    if (outcome.kind !== 'answer') throw new Interrupted('the controller does not answer');
+    const { answer } = outcome;
+    if (answer.kind === 'refused') throw new Interrupted(`the controller refuses: ${answer.refusal.message}`);
+    if (!(await host.untilApplied(({ end }) => end >= answer.value.end, timeout)))
+      throw new Interrupted('the metadata of this node is behind');
+  }
+
+  /** Each `subject` has at most one problem. */
+  report(subject: string, problem: Pick<TierProblem, 'kind' | 'message' | 'next'>): void {
+    if (!this.isCurrent) return;
+    const { topic, index } = this.partition.id;
+    this.#reported.add(subject);
+    this.#context.problems.report(this.#key(subject), { ...problem, topic, partition: index });
+  }
+
+  clear(subject: string): void {
+    if (this.#reported.delete(subject)) this.#context.problems.clear(this.#key(subject));
+  }
+
+  get hasProblems(): boolean {
+    return this.#reported.size > 0;
+  }
+
+  end(): void {
+    this.#ending.abort();
+    for (const subject of this.#reported) this.clear(subject);
+  }
+
+  #key(subject: string): string {
+    return `${subject} ${this.place.tierId}/${this.place.partition}`;
+  }
+}
+
+/** Lets one kind of work of a partition run one at a time, and spaces its retries. */
+export class Attempts {
+  isRunning = false;
+  readonly #clock: { now(): number };
+  readonly #delay = new RetryDelay(RETRY_MS.first, RETRY_MS.max);
+  #failures = 0;
+  #retryAt = 0;
+
+  constructor({ host }: TierContext) {
+    this.#clock = host.options.ports.clock;
+  }
+
+  get mayStart(): boolean {
+    return !this.isRunning && this.#clock.now() >= this.#retryAt;
+  }
+
+  get isFailing(): boolean {
+    return this.#failures >= FAILURES_REPORTED;
+  }
+
+  /** Resolves to the reason of a failure, or to null. */
+  async run(work: () => Promise<void>): Promise<string | null> {
+    this.isRunning = true;
+    const reason = await work().then(() => null, reasonOf);
+    this.isRunning = false;
+    this.#failures = reason === null ? 0 : this.#failures + 1;
+    if (reason === null) this.#delay.reset();
+    else this.#retryAt = this.#clock.now() + this.#delay.nextMs();
+    return reason;
+  }
+}

@@ -1,0 +1,147 @@
+/** What the leader of a tiered partition does: it commits the log start, uploads, has the uploads checked, and trims the disks. */
+import { offset, termBefore } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import type { Lane } from '../../platform/ports/index.ts';
+import type { TierPartitionStatus } from '../status.ts';
+import type { TierContext } from './context.ts';
+import { mayUpload } from './leader/index.ts';
+import { Attempts } from './leadership.ts';
+import type { Leadership } from './leadership.ts';
+import { bytesBetween, segmentEndBelow } from './local-log.ts';
+import { Pressure } from './trim/disk-pressure.ts';
+import type { DiskPressures } from './trim/disk-pressure.ts';
+import { localRetentionTarget, totalRetentionTarget } from './trim/retention.ts';
+import type { SettledTiers } from './trim/settled-tiers.ts';
+import { Verifier } from './trim/verifier.ts';
+import { Uploader } from './upload/uploader.ts';
+import type { Uploads } from './upload/uploads.ts';
+
+/** What the led partitions of a node share. */
+export interface Shared {
+  readonly context: TierContext;
+  readonly uploads: Uploads;
+  readonly checkTurns: Lane;
+  readonly settled: SettledTiers;
+  readonly disks: DiskPressures;
+}
+
+export class LedPartition {
+  readonly led: Leadership;
+  readonly #shared: Shared;
+  readonly #uploader: Uploader;
+  readonly #verifier: Verifier;
+  readonly #commits: Attempts;
+  /** The tiered end, and the wall time at which this leader first saw it. */
+  #lastUpload = { end: -1, at: 0 };
+
+  constructor(led: Leadership, shared: Shared, inheritedEnd: number) {
+    const { context, uploads, checkTurns: turns } = shared;
+    const onProgress = (): void => this.advance();
+    this.led = led;
+    this.#shared = shared;
+    this.#commits = new Attempts(context);
+    this.#uploader = new Uploader(led, uploads, inheritedEnd, onProgress);
+    this.#verifier = new Verifier(led, {
+      ...{ context, sizes: uploads.sizes, turns, onProgress },
+      onLost: (range, reason) => this.#uploader.onLost(range, reason),
+      onIntact: (range) => this.#uploader.onIntact(range),
+    });
+  }
+
+  /** Starts whatever is due. It may be called at any time outside a step of the replica. */
+  advance(): void {
+    if (!this.led.isCurrent) return;
+    const { partition, tier } = this.led;
+    if (tier.tieredEnd !== this.#lastUpload.end) this.#lastUpload = { end: tier.tieredEnd, at: this.#wallNow() };
+    partition.starts.trimLocal(tier.logStart);
+    const wanted = localRetentionTarget(partition, this.#wallNow(), this.#shared.disks.of(this.#record().replicas));
+    // What has expired altogether needs no upload and no check.
+    if (wanted > partition.localStart) this.enforceRetention();
+    if (this.#commitLogStart()) return;
+    if (mayUpload(partition)) this.#uploader.advance(wanted);
+    this.#trim(wanted);
+  }
+
+  enforceRetention(): void {
+    const { partition, tier } = this.led;
+    const wallNow = this.#wallNow();
+    const uploadedAt = tier.tieredEnd === this.#lastUpload.end ? this.#lastUpload.at : wallNow;
+    const target = totalRetentionTarget(partition, tier, { wallNow, uploadedAt });
+    if (target > partition.starts.wanted) partition.advanceLogStart(target);
+  }
+
+  /** Why an import must wait until uploads have made room; null if it need not. */
+  importWait(): string | null {
+    const { partition } = this.led;
+    const pressure = this.#shared.disks.of(this.#record().isr);
+    if (pressure < Pressure.CRITICAL || partition.settings.tier?.isCopyDisabled !== false) return null;
+    const end = Math.min(partition.lastStableOffset() ?? 0, localRetentionTarget(partition, this.#wallNow(), pressure));
+    const freedEnd = pressure === Pressure.FULL ? end : segmentEndBelow(partition, end);
+    return freedEnd > partition.localStart
+      ? 'the disks are nearly full until earlier records have been uploaded'
+      : null;
+  }
+
+  status(): TierPartitionStatus {
+    const { partition, tier } = this.led;
+    const { id, firstOffset, localStart, highWatermark, starts } = partition;
+    const uploadedEnd = Math.max(tier.tieredEnd, localStart);
+    return {
+      topicId: id.topicId,
+      topic: id.topic,
+      partition: id.index,
+      logStart: firstOffset,
+      localStart,
+      tieredEnd: tier.tieredEnd,
+      verifiedEnd: Math.min(tier.tieredEnd, Math.max(starts.verifiedEnd, localStart)),
+      localBytes: partition.replica.log.sizeBytes,
+      lagRecords: Math.max(0, highWatermark - uploadedEnd),
+      lagBytes: bytesBetween(partition, uploadedEnd, highWatermark),
+      lagMs: this.#uploader.lagMs,
+    };
+  }
+
+  /** Returns whether the new log start passes the tiered end, so that an upload would be in vain. */
+  #commitLogStart(): boolean {
+    const { partition, tier } = this.led;
+    // Before its first upload, a log may have lost records to retention, also under a leader that did not yet know the tier.
+    const isEmpty = tier.logStart === tier.tieredEnd;
+    const allowed = Math.min(partition.starts.allowed, partition.highWatermark);
+    const wanted = Math.max(allowed, isEmpty ? partition.localStart : 0);
+    // Passing the tiered end forgets the outcomes of the transactions that span it.
+    const logStart = partition.awaitsMarkers ? Math.min(wanted, tier.tieredEnd) : wanted;
+    if (logStart <= tier.logStart) return false;
+    if (this.#commits.mayStart) void this.#commit(logStart);
+    return logStart > tier.tieredEnd;
+  }
+
+  async #commit(logStart: number): Promise<void> {
+    const { led } = this;
+    const { core } = led.partition.replica;
+    // Either no hold covers this partition, or the records below `logStart` are gone already.
+    const clearedHolds = this.#shared.context.host.image().backups.holds.map(({ id }) => id);
+    const lastTerm = termBefore(core, offset(logStart)) ?? 0;
+    const command = { kind: 'raise-log-start', ...led.sender, logStart, clearedHolds, lastTerm, spanning: [] } as const;
+    if ((await this.#commits.run(() => led.commit(command))) === null) this.advance();
+  }
+
+  #trim(wanted: number): void {
+    const { partition, tier } = this.led;
+    // A trim inside a segment frees nothing.
+    const upTo = (limit: number): number => (limit >= wanted ? wanted : segmentEndBelow(partition, limit));
+    partition.starts.trimLocal(upTo(partition.starts.verifiedEnd));
+    const settled = this.#shared.settled.of(tier);
+    if (settled !== null) this.#verifier.advance(settled, upTo(settled.tieredEnd));
+  }
+
+  #record(): { readonly replicas: readonly NodeId[]; readonly isr: readonly NodeId[] } {
+    const { topicId, partition } = this.led.sender;
+    return (
+      this.#shared.context.host.image().topicsById.get(topicId)?.partitions[partition] ?? { replicas: [], isr: [] }
+    );
+  }
+
+  #wallNow(): number {
+    return this.#shared.context.host.options.ports.clock.wallNow();
+  }
+}

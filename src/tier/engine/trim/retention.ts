@@ -1,0 +1,49 @@
+/** How far total retention moves the log start of a tiered partition, and how far its disks should be trimmed. */
+import type { PartitionTier } from '../../../cluster/metadata/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import { bytesBetween, segmentEndBelow } from '../local-log.ts';
+import { Pressure } from './disk-pressure.ts';
+
+export interface RetentionTime {
+  readonly wallNow: number;
+  /** The last upload was not later than this. */
+  readonly uploadedAt: number;
+}
+
+/** Whole ranges go first, and then whole segments. It needs only the metadata, so it works while the store is down. */
+export function totalRetentionTarget(partition: Partition, tier: PartitionTier, time: RetentionTime): number {
+  const { highWatermark, localStart, replica, settings } = partition;
+  const { retentionMs, retentionBytes } = settings.log;
+  if (!settings.log.delete) return 0;
+  const waitingBytes = bytesBetween(partition, tier.tieredEnd, highWatermark);
+  let excess = tier.bytes + waitingBytes - (retentionBytes ?? Infinity);
+  let target = tier.logStart;
+  for (const [at, { maxTimestamp, bytes, end }] of tier.ranges.entries()) {
+    // As for a segment, a missing or future timestamp counts as the time of the last write.
+    const isUsable = maxTimestamp >= 0 && maxTimestamp <= time.wallNow;
+    const newest = isUsable ? maxTimestamp : (tier.ranges[at + 1]?.startedAt ?? time.uploadedAt);
+    if (excess < bytes && time.wallNow - newest <= (retentionMs ?? Infinity)) break;
+    excess -= bytes;
+    target = end;
+  }
+  if (target < localStart && tier.logStart < tier.tieredEnd) return target;
+  return Math.max(target, replica.log.retentionTarget(time.wallNow, highWatermark) ?? 0);
+}
+
+/** It may lie above the tiered end, which makes an upload due. */
+export function localRetentionTarget(partition: Partition, wallNow: number, pressure: number): number {
+  const { highWatermark, logEnd, replica, settings, starts } = partition;
+  const { localRetentionMs = null, localRetentionBytes = null } = settings.tier ?? {};
+  const limits = { retentionMs: localRetentionMs, retentionBytes: localRetentionBytes };
+  const byRetention = replica.log.retentionTarget(wallNow, highWatermark, limits) ?? 0;
+  const target = Math.max(byRetention, byPressure(partition, pressure), starts.wantedLocal);
+  if (target <= partition.localStart) return 0;
+  // A mirror compares its last batch with the source's.
+  const keepsLast = settings.importing?.kind === 'mirror' && target >= logEnd;
+  return Math.min(keepsLast ? segmentEndBelow(partition, logEnd - 1) : target, starts.pin);
+}
+
+function byPressure(partition: Partition, pressure: number): number {
+  if (pressure >= Pressure.CRITICAL) return partition.highWatermark;
+  return pressure === Pressure.HIGH ? segmentEndBelow(partition, partition.highWatermark) : 0;
+}

@@ -1,0 +1,75 @@
+/**
+ * Plans how to write a recorded range again, after the store has lost both copies of its index.
+ *
+ * The disks are trimmed only as far as a verified index reaches. If the lost index extended such a one, that one is still in
+ * the store, and the rest of the range is on disk.
+ */
+import { tierTermAt } from '../../../cluster/metadata/index.ts';
+import type { TierRange } from '../../../cluster/metadata/index.ts';
+import { listPages } from '../../../platform/ports/index.ts';
+import { loadIndex, offsetPrefix, parseKey, partitionPrefix } from '../../format/index.ts';
+import type { IndexName, ObjectName, ObjectSource, RangeIndex } from '../../format/index.ts';
+import type { TierContext } from '../context.ts';
+import type { Leadership } from '../leadership.ts';
+import type { UploadPlan } from './range-writer.ts';
+
+export const indexNameOf = ({ end, indexDigest, indexBytes }: TierRange): Required<IndexName> => ({
+  end,
+  digest: indexDigest,
+  bytes: indexBytes,
+});
+
+export const sourceOf = ({ host, store }: TierContext, { signal }: Leadership): ObjectSource => ({
+  store: store.uploads,
+  crypto: host.options.ports.crypto,
+  signal,
+});
+
+/** For a range that only has to name another previous index. It keeps its chunks if its own index is intact. */
+export async function planRelink(context: TierContext, led: Leadership, range: TierRange): Promise<UploadPlan | null> {
+  const loaded = await loadIndex(sourceOf(context, led), led.place, indexNameOf(range));
+  if (loaded.kind !== 'loaded') return planRewrite(context, led, range);
+  return { ...wholeRange(range), earlier: loaded.index, open: loaded.index.spanning };
+}
+
+/** Null if some of its records are neither on disk nor in an earlier index. */
+export async function planRewrite(context: TierContext, led: Leadership, range: TierRange): Promise<UploadPlan | null> {
+  const [{ base }, whole] = [range, wholeRange(range)];
+  if (Math.max(base, led.tier.logStart) < led.partition.localStart) {
+    const earlier = await earlierIndex(context, led, range);
+    return earlier === null ? null : { ...whole, earlier, open: earlier.spanning };
+  }
+  const previous = led.tier.ranges.findLast((each) => each.end === base);
+  const loaded = previous && (await loadIndex(sourceOf(context, led), led.place, indexNameOf(previous)));
+  return { ...whole, earlier: null, open: loaded?.kind === 'loaded' ? loaded.index.spanning : [] };
+}
+
+function wholeRange({ base, end, startedAt }: TierRange): Omit<UploadPlan, 'earlier' | 'open'> {
+  return { base, startedAt, knownSpanning: [], dueEnd: end, end, bytesMax: null };
+}
+
+/** The shortest index of the range that reaches the local start. Whatever it lacks is uploaded and checked anew. */
+async function earlierIndex(context: TierContext, led: Leadership, range: TierRange): Promise<RangeIndex | null> {
+  for await (const name of indexesBetween(context, led, led.partition.localStart, range.end)) {
+    const loaded = await loadIndex(sourceOf(context, led), led.place, name);
+    if (loaded.kind !== 'loaded') continue;
+    const { index } = loaded;
+    // Logs with the same term before an offset are equal below it.
+    if (index.start === range.base && index.terms.at(-1)?.term === tierTermAt(led.tier, index.end - 1)) return index;
+  }
+  return null;
+}
+
+async function* indexesBetween(
+  { store }: TierContext,
+  { place, signal }: Leadership,
+  from: number,
+  end: number,
+): AsyncGenerator<ObjectName> {
+  const call = { after: offsetPrefix(place, from), signal };
+  for await (const { objects } of listPages(store.uploads, partitionPrefix(place), call))
+    for (const key of objects.flatMap((object) => parseKey(object.key) ?? [])) {
+      if (key.end > end) return;
+      if (key.kind === 'index') yield key;
+    }
+}
