@@ -1,0 +1,47 @@
+/** Queues in the states that the operations of all interfaces start from. */
+import type { Client, Queue, QueueMessage, QueueOptions, SendOptions, Sent } from '../../../src/client/connect.ts';
+import { BODY, times } from './operation.ts';
+
+export const KEEPING: QueueOptions = { history: '1h', keepResults: '1h' };
+
+export interface Jobs {
+  readonly queue: Queue;
+  readonly sent: readonly Sent[];
+}
+
+export class JobMaker {
+  readonly #client: Client;
+
+  constructor(client: Client) {
+    this.#client = client;
+  }
+
+  async ready(name: string, count: number, send: (index: number) => SendOptions = () => ({})): Promise<Jobs> {
+    const queue = await this.#client.queue(name, KEEPING);
+    const sent = await queue.sendBulk(Array.from({ length: count }, (_, at) => ({ value: BODY, options: send(at) })));
+    return { queue, sent };
+  }
+
+  delayed(name: string, count: number): Promise<Jobs> {
+    return this.ready(name, count, () => ({ delay: '1h' }));
+  }
+
+  async held(name: string, count: number): Promise<Jobs & { readonly held: readonly QueueMessage[] }> {
+    const jobs = await this.ready(name, count);
+    const held: QueueMessage[] = [];
+    while (held.length < count) held.push(...(await jobs.queue.receive({ max: 1000, wait: '10s', lock: '1h' })));
+    return { ...jobs, held };
+  }
+
+  async settled(name: string, count: number, how: 'ack' | 'bury' | 'reject'): Promise<Jobs> {
+    const jobs = await this.held(name, count);
+    await Promise.all(jobs.held.map((job) => job[how]()));
+    return jobs;
+  }
+
+  async scheduled(name: string, count: number): Promise<{ readonly queue: Queue; readonly names: string[] }> {
+    const queue = await this.#client.queue(name);
+    const names = await times(count, async (at) => (await queue.schedule(`s${at}`, { every: '1d' }, BODY)).name);
+    return { queue, names };
+  }
+}
