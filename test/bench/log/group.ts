@@ -6,6 +6,7 @@ import type { Tasks } from './member.ts';
 import type { Rig, Speed } from './speed.ts';
 
 const IDS = [1, 2, 3];
+const CLIENT = 0;
 
 function response<Result>(child: ChildProcess): Promise<Result> {
   return new Promise((resolve, reject) => {
@@ -30,7 +31,12 @@ class Group {
     const { directory, ports, processes } = this.#rig;
     const voters = IDS.map((id) => `${id}@127.0.0.1:${ports[id]}`);
     const start = (id: number): Promise<null> => {
-      const args = [present(process.argv[1], 'this program'), 'member', String(id), join(directory, `n${id}`)];
+      const args = [
+        present(process.argv[1], 'this program'),
+        id === CLIENT ? 'client' : 'member',
+        String(id),
+        join(directory, `n${id}`),
+      ];
       const child = processes.start(process.execPath, [...args, ...voters], ['ignore', 'inherit', 'inherit', 'ipc']);
       this.#members.set(id, child);
       return response(child);
@@ -53,4 +59,11 @@ export async function flotilla(rig: Rig): Promise<Speed> {
   const group = new Group(rig);
   await group.start(IDS);
   return group.run(await group.leader(), 'speed', rig.seconds);
+}
+
+export async function flotillaRemote(rig: Rig): Promise<Speed> {
+  const group = new Group(rig);
+  await group.start(IDS);
+  await group.start([CLIENT]);
+  return group.run(CLIENT, 'speed', rig.seconds);
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run task -- log:speed [flotilla] [--seconds=10]`: three processes of `flotilla/log`, with 200-byte writes through the leader.
- * Each phase follows a warm-up of the same kind.
+ * `npm run task -- log:speed [PART…] [--seconds=10]`: three processes of each system in turn, with 200-byte writes through the leader.
+ * Each phase follows a warm-up of the same kind. In `etcd` and the `-remote` parts, a fourth process writes with the system's client.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
 import { Figures, figureTable } from '../figure.ts';
 import type { Figure } from '../figure.ts';
-import { flotilla } from './group.ts';
-import { runMember } from './member.ts';
+import { flotilla, flotillaRemote } from './group.ts';
+import { runClient, runMember } from './member.ts';
+import { dledger, etcd } from './peers.ts';
 import { Processes } from './speed.ts';
 import type { Rig, Speed } from './speed.ts';
 
@@ -25,6 +26,10 @@ function speed(measure: (rig: Rig) => Promise<Speed>): Part {
 
 const PARTS: Readonly<Record<string, Part>> = {
   flotilla: speed(flotilla),
+  'flotilla-remote': speed(flotillaRemote),
+  etcd: speed(etcd),
+  dledger: speed((rig) => dledger(rig, false)),
+  'dledger-remote': speed((rig) => dledger(rig, true)),
 };
 
 async function main(args: readonly string[]): Promise<number> {
@@ -42,7 +47,7 @@ async function main(args: readonly string[]): Promise<number> {
     const ports = await freePorts(6, '127.0.0.1', nodeRandom());
     const directory = mkdtempSync(join(tmpdir(), 'flotilla-log-speed-'));
     const processes = new Processes();
-    const figures = new Figures(name, 'always', (figure) => all.push(figure));
+    const figures = new Figures(name, name.startsWith('dledger') ? 'os' : 'always', (figure) => all.push(figure));
     try {
       await part({ directory, ports, seconds, processes }, figures);
     } finally {
@@ -56,4 +61,5 @@ async function main(args: readonly string[]): Promise<number> {
 
 const [first, id, directory = '', ...voters] = process.argv.slice(2);
 if (first === 'member') await runMember(Number(id), directory, voters);
+else if (first === 'client') await runClient(Number(id), voters);
 else process.exitCode = await main(process.argv.slice(2));

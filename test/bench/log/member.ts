@@ -1,5 +1,5 @@
-/** A member of a benchmarked `flotilla/log` group. It runs the tasks that its parent sends. */
-import { openLog } from '../../../src/log/index.ts';
+/** A member or the remote client of a benchmarked `flotilla/log` group. It runs the tasks that its parent sends. */
+import { connectLog, openLog } from '../../../src/log/index.ts';
 import type { RemoteLog } from '../../../src/log/index.ts';
 import type { Speed } from './speed.ts';
 
@@ -22,6 +22,11 @@ export async function runMember(id: number, directory: string, voters: readonly 
     },
   });
   serveTasks(id, log, await log.query((counts) => counts[id] ?? 0), () => log.query(() => log.leadership().leader));
+}
+
+export async function runClient(id: number, voters: readonly string[]): Promise<void> {
+  const log = await connectLog<Command, number>({ servers: voters.map((voter) => voter.replace(/^\d+@/, '')) });
+  serveTasks(id, log, 0, () => Promise.resolve(null));
 }
 
 function serveTasks(

@@ -1,4 +1,4 @@
-/** What the benchmark of `flotilla/log` reports, and the processes that it starts. */
+/** What the drivers of all three systems report, and the processes that they start. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
