@@ -40,7 +40,7 @@ import { saveLedger } from './recovery.ts';
 import type { RecoveredGroup } from './recovery.ts';
 import { encodeFacts, readFacts, withoutFacts } from './snapshots.ts';
 
-const READ_BYTES = 1 << 20;
+export const READ_BYTES = 1 << 20;
 /** The ledger is saved this many times per segment. */
 const SAVES_PER_SEGMENT = 16;
 /** After its last chunk, a follower still needs the batches that follow the snapshot. */

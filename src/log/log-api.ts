@@ -4,6 +4,7 @@ import { keptCopy } from '../../storage/batch/index.ts';
 import type { CallOptions, CommittedBatch } from './contract.ts';
 import { EntryLookups } from './entry-lookups.ts';
 import { LogError } from './errors.ts';
+import { READ_BYTES } from './group.ts';
 import type { ReplicatedGroup } from './group.ts';
 import { cancellable } from './iteration.ts';
 import { checkInteger, checkNames, describeValue, invalid } from './options.ts';
@@ -58,6 +59,8 @@ const CALL_OPTIONS = ['signal'];
 const APPEND_OPTIONS = ['after', 'signal'];
 const NO_OPTIONS = {};
 const RECLAIM_RETRY = millis(1000);
+/** Many readers want only a few entries, so pages start small and grow. */
+const FIRST_PAGE_BYTES = 16 << 10;
 
 /** The caller may reuse its buffer at once. */
 function copyOf(data: unknown): Uint8Array {
@@ -83,11 +86,11 @@ export async function* pagesOf(
   const { ledger } = group;
   // Until it has returned an entry, a reader without `from` moves along with the start.
   let mayMove = from === null;
-  for (let next = from ?? 0; ;) {
+  for (let [next, bytes] = [from ?? 0, FIRST_PAGE_BYTES]; ; bytes = Math.min(4 * bytes, READ_BYTES)) {
     if (mayMove) next = Math.max(next, ledger.trimmedBefore);
     if (next < ledger.trimmedBefore) throw trimmedError(group, next);
     if (next >= end) return;
-    const batches = await group.read(next, { signal });
+    const batches = await group.read(next, { signal }, bytes);
     if (batches === null || next < ledger.trimmedBefore) continue;
     const page: Entry[] = [];
     for (const { base, term, timestamp, entries, end: batchEnd } of batches) {
