@@ -16,7 +16,7 @@ import { text } from './arguments.ts';
 
 /** Time for a deletion to reach every node. */
 const PROPAGATION_MS = 1000;
-const POLL_MS = 20;
+const POLL_MS = { first: 1, max: 20 };
 
 /** A handler for `catch` that turns these refusals into null. */
 const nullIf =
@@ -93,13 +93,13 @@ export async function describeTopic(kafka: KafkaClient, name: string): Promise<T
 async function untilForgotten(kafka: KafkaClient, { name, id }: KnownTopic): Promise<void> {
   const deadline = kafka.ports.clock.now() + PROPAGATION_MS;
   const poll = async (node: number): Promise<void> => {
-    while (kafka.ports.clock.now() < deadline) {
+    for (let pauseMs = POLL_MS.first; kafka.ports.clock.now() < deadline; pauseMs *= 2) {
       const { topics } = await kafka.on(node, API_TABLE.metadata.schema, {
         topics: [{ name }],
         allowAutoTopicCreation: false,
       });
       if (topics[0]?.topicId !== id) return;
-      await kafka.sleep(POLL_MS);
+      await kafka.sleep(Math.min(pauseMs, POLL_MS.max));
     }
   };
   // The deletion holds whether or not a node responds.

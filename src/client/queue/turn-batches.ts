@@ -4,7 +4,7 @@ import type { KafkaClient } from '../kafka-client.ts';
 
 export interface BatchPlan<Item, Output> {
   /** Items with different keys never share a request. */
-  readonly keyOf?: (item: Item) => number;
+  readonly keyOf?: (item: Item) => number | string;
   readonly itemsMax: number;
   /** An item's share of the 64 KiB of a request. */
   readonly bytesOf?: (item: Item) => number;
@@ -25,7 +25,7 @@ const BYTES_MAX = 60_000;
 export class TurnBatches<Item, Output> {
   readonly #clock: KafkaClient['ports']['clock'];
   readonly #plan: BatchPlan<Item, Output>;
-  readonly #open = new Map<number, Batch<Item, Output>>();
+  readonly #open = new Map<number | string, Batch<Item, Output>>();
 
   constructor({ ports }: KafkaClient, plan: BatchPlan<Item, Output>) {
     this.#clock = ports.clock;

@@ -61,6 +61,7 @@ import type { Schedule, When } from './schedule-types.ts';
 import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
 import type { ScheduleTarget } from './schedules.ts';
 import { sendBulk } from './send-bulk.ts';
+import { SharedReceives } from './shared-receives.ts';
 import { SingleJobs } from './single-jobs.ts';
 import type { ErrorListener, Handler, Runner, Sent } from '../topics/topic-types.ts';
 import type { FindTracer } from './tracing.ts';
@@ -169,6 +170,7 @@ class SourceHandle implements Receiver {
   readonly #source: QueueSource;
   readonly #holder: Holder;
   #waiter: ResultWaiter | null = null;
+  #receives: SharedReceives<QueueMessage> | null = null;
   #singleJobs: SingleJobs | null = null;
   #descriptions: TurnBatches<null, QueueDescription> | null = null;
 
@@ -231,11 +233,14 @@ class SourceHandle implements Receiver {
     const max = integer('max', options.max ?? 1, 1, QUEUE_LIMITS.messages);
     const lockMs = durationWithin('lock', options.lock);
     const waitMs = milliseconds('wait', options.wait ?? 0);
-    const { unread } = this.context;
-    const received = await this.#withPoller((poller) =>
-      unread.poll(poller, () => receiveWithin(poller, this.#source, { max, waitMs, lockMs })),
-    );
-    return received.map((each) => unread.add(this.name, each, this.#holder));
+    const { kafka, unread } = this.context;
+    this.#receives ??= new SharedReceives(kafka, async (request) => {
+      const received = await this.#withPoller((poller) =>
+        unread.poll(poller, () => receiveWithin(poller, this.#source, request)),
+      );
+      return received.map((each) => unread.add(this.name, each, this.#holder));
+    });
+    return this.#receives.receive({ max, waitMs, lockMs });
   }
 
   async get(job: JobRef): Promise<JobInTree | null> {
