@@ -3,6 +3,7 @@
  *
  * The store also has indexes that the controller never recorded, and an unclean election may have contradicted them. The newest
  * index is therefore the one with the highest uploader's term, and then the highest offset at which its upload continued.
+ * An index that ends below that offset replaces one of an older range, which was uploaded again.
  */
 import type { ObjectName, RangeIndex } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
@@ -51,6 +52,7 @@ class Chain {
   readonly #options: ChainOptions;
   /** Newest first. */
   readonly #candidates: readonly IndexSummary[];
+  readonly #replacements: readonly IndexSummary[];
   readonly #used: ObjectName[] = [];
   readonly #warnings: string[] = [];
 
@@ -60,6 +62,7 @@ class Chain {
     this.#options = options;
     const { untilMs = Infinity } = options;
     this.#candidates = partition.indexes.filter(({ uploadedMs }) => uploadedMs <= untilMs).sort(newestFirst);
+    this.#replacements = this.#candidates.filter(({ from, end }) => end < from);
   }
 
   async read(): Promise<TierLog> {
@@ -83,11 +86,11 @@ class Chain {
 
   /** Of several attempts at one upload, the longest that is complete. They are copies of the same log. */
   async #chooseNewest(): Promise<IndexSummary | undefined> {
-    const [longest] = this.#candidates;
+    const longest = this.#candidates.find(({ from, end }) => end >= from);
     const attempts = this.#candidates.filter(
-      ({ uploaderTerm, from }) => uploaderTerm === longest?.uploaderTerm && from === longest.from,
+      ({ uploaderTerm, from, end }) => uploaderTerm === longest?.uploaderTerm && from === longest.from && end > from,
     );
-    if (longest === undefined || attempts.length === 1) return longest;
+    if (longest === undefined || attempts.length <= 1) return longest;
     for (const attempt of attempts) {
       if (!(await this.#isComplete(attempt))) continue;
       if (attempt.end < longest.end)
@@ -116,7 +119,8 @@ class Chain {
     const floor = undelete ? 0 : logStart;
     const parts = [storedChunks(newest)];
     for (let index = newest; index.start > floor;) {
-      const previous = index.previous === null ? null : await orDamage(this.#use(index.previous));
+      const name = this.#replacementBefore(index) ?? index.previous;
+      const previous = name === null ? null : await orDamage(this.#use(name));
       if (previous !== null && !(previous instanceof BackupError)) {
         index = previous;
         parts.push(storedChunks(index));
@@ -135,9 +139,16 @@ class Chain {
     return parts.toReversed().flat();
   }
 
+  /** The range before `index`, if it was uploaded again after `index` had named it. */
+  #replacementBefore(index: RangeIndex): ObjectName | undefined {
+    return this.#replacements.find(({ end, uploaderTerm }) => end === index.previous?.end && uploaderTerm >= index.uploaderTerm);
+  }
+
   /** Takes the place of a range's last index: an earlier index of that range, or else one of the range before. */
   async #olderThan({ start, uploaderTerm }: RangeIndex): Promise<RangeIndex | null> {
-    const older = this.#candidates.find((each) => each.start < start && each.uploaderTerm <= uploaderTerm);
+    const older = this.#candidates.find(
+      (each) => each.start < start && each.uploaderTerm <= uploaderTerm && each.end >= each.from,
+    );
     return older === undefined ? null : this.#use(older);
   }
 
@@ -174,7 +185,7 @@ class Chain {
   }
 
   #absent(start: number, end: number, absence: string): readonly StoredChunk[] {
-    const nothing = { place: this.#partition, key: '', digest: '', bytes: 0, maxTimestamp: -1 };
+    const nothing = { place: this.#partition, key: '', digest: '', bytes: 0, maxTimestamp: -1, logStart: 0 };
     return start < end ? [{ ...nothing, start, end, absence }] : [];
   }
 }

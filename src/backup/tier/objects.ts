@@ -17,6 +17,8 @@ export interface TierSource {
 export interface StoredChunk extends TierChunk {
   readonly place: TierPlace;
   readonly key: string;
+  /** At its upload. A range that was uploaded again lacks the batches below it. */
+  readonly logStart: number;
   /** Set if this stands for offsets that no index describes. It says why. */
   readonly absence?: string;
 }
@@ -27,7 +29,7 @@ export const orDamage = <T>(work: Promise<T>): Promise<T | BackupError> => orFai
 
 export function storedChunks(index: RangeIndex): readonly StoredChunk[] {
   const place = { tierId: index.tierId, partition: index.partition };
-  return index.chunks.map((chunk) => ({ ...chunk, place, key: chunkKey(place, chunk) }));
+  return index.chunks.map((chunk) => ({ ...chunk, place, logStart: index.logStart, key: chunkKey(place, chunk) }));
 }
 
 export function checkInterrupt({ isInterrupted }: TierSource): void {
@@ -62,7 +64,7 @@ export async function readCheckedChunk(source: TierSource, chunk: StoredChunk): 
   let next: number | null = null;
   for (const { header, bytes, end } of batchesIn(contents, chunk.key)) {
     const { baseOffset, crc } = header;
-    const follows = next === null ? baseOffset <= chunk.start && end > chunk.start : baseOffset === next;
+    const follows = next === null ? baseOffset <= Math.max(chunk.start, chunk.logStart) && end > chunk.start : baseOffset === next;
     if (!follows) throw damaged(chunk.key, `has offset ${baseOffset} where ${next ?? chunk.start} is expected`);
     if (crc !== batchCrc(bytes)) throw damaged(chunk.key, `has an invalid batch at offset ${baseOffset}`);
     next = end;

@@ -93,3 +93,12 @@ it('does not end early in silence when the newest index is damaged or lost', asy
   for (const key of indexKeys(newest, newest)) model.store.objects.delete(key);
   expect(await logOf(model)).toMatch(/^\[0,10\) 0-10@1 no index describes the chunks from offset 10 to 19/);
 });
+
+it('takes an older range that was uploaded again for a replacement, and not for the newest', async () => {
+  const model = new ModelTier();
+  const lost = model.upload({ end: 10 });
+  model.upload({ end: 20, after: lost, newRange: true });
+  model.expire(10);
+  model.upload({ end: 10, tieredEnd: 20, uploaderTerm: 2 });
+  expect(await logOf(model)).toBe('[0,20) 0-10@2 10-20@1');
+});
