@@ -1,0 +1,212 @@
+/** Restores from what simulated clusters have uploaded, and from stores that were written by hand. */
+import { expect, it } from 'vitest';
+import type { SimClusterOptions } from '../../../chaos/cluster/index.ts';
+import { Stage } from '../../../chaos/workload/index.ts';
+import { abortRestore } from '../../../src/backup/restore/index.ts';
+import { restoreTier, verifyTiers } from '../../../src/backup/tier/index.ts';
+import type { TierRestoreOptions, TierRestoreReport, TierSource } from '../../../src/backup/tier/index.ts';
+import { Consumer, deleteRecords, Producer, TransactionalProducer } from '../../../src/client/index.ts';
+import { indexKeys } from '../../../src/tier/format/index.ts';
+import { Backup, clientOf, committedRecords, crypto } from '../../rigs/restore-rig.ts';
+import { tell } from '../../rigs/story.ts';
+import { tierOptions, TierRig, TRIMMED, valueAt, withTier } from '../../rigs/tier-rig.ts';
+import { chunkKeyAt, LOCATION, ModelTier } from './model-tier.ts';
+
+const ONE = { nodes: 1, settings: ['offsets.topic.num.partitions=1', 'transaction.state.log.num.partitions=1'] };
+const UNTIERED = new Map([['remote.storage.enable', 'false']]);
+const FOREVER = new Map([...UNTIERED, ['retention.ms', '-1']]);
+const SOURCE = 's3://sim/tier';
+
+let readers = 0;
+
+async function sourceAt({ cluster }: Stage, location = SOURCE): Promise<TierSource> {
+  const ports = cluster.world.machine(`reader${(readers += 1)}`).ports();
+  return { store: await ports.objectStore({ location, s3: {} }), crypto };
+}
+
+async function restore(target: Stage, options: Partial<TierRestoreOptions> = {}, location = SOURCE): Promise<TierRestoreReport> {
+  const given = { ...(await sourceAt(target, location)), client: clientOf(target), topic: 't', ...options };
+  const report = await target.cluster.wait(restoreTier(given), 900_000);
+  await target.cluster.run(300);
+  return report;
+}
+
+function replacement({ cluster }: Stage, options: Partial<SimClusterOptions> = ONE, name = 'target'): Promise<Stage> {
+  for (const number of cluster.numbers()) if (cluster.node(number) !== null) cluster.kill(number);
+  return new Stage({ seed: 1, ...options, beside: { world: cluster.world, name } }).open();
+}
+
+/** `offset@timestamp` of every record of partition 0, committed or not. */
+async function allRecords(stage: Stage, topic: string): Promise<readonly string[]> {
+  const assignments = [{ topic, partition: 0, from: 'earliest' as const }];
+  const consumer = new Consumer(clientOf(stage), { assignments, isolation: 'uncommitted', maxWaitMs: 50 });
+  const found: string[] = [];
+  do
+    for (const { records } of await stage.wait(consumer.poll()))
+      found.push(...records.map(({ offset, timestamp }) => `${offset}@${timestamp}`));
+  while (!consumer.caughtUp);
+  return found;
+}
+
+const offsetsOf = (records: readonly string[]): readonly number[] => records.map((each) => Number.parseInt(each));
+const between = (start: number, end: number): readonly number[] => Array.from({ length: end - start }, (_, at) => start + at);
+const configsOf = ({ cluster }: Stage, topic: string): object => Object.fromEntries(cluster.image().topicsByName.get(topic).configs);
+
+it('restores a lost topic into a cluster without a store, with its offsets, timestamps, configs and partitions', () =>
+  withTier({ settings: ['log.retention.ms=-1'] }, async (rig) => {
+    await rig.topic({ ...TRIMMED, 'max.message.bytes': '5000' }, 't', { partitions: 3 });
+    await rig.produce(20, 't', 0, 1234);
+    await rig.stage.wait(deleteRecords(clientOf(rig.stage), [{ topic: 't', partition: 0, offset: 7 }]));
+    await rig.produce(80);
+    await rig.produce(2, 't', 1);
+    await rig.untilUploaded(2, 't', 1);
+    await rig.untilUploaded();
+    await rig.untilTrimmed();
+    const before = await allRecords(rig.stage, 't');
+    const target = await replacement(rig.stage);
+    const { put, delete: deletes } = rig.store.requests;
+
+    await expect(restore(target)).rejects.toMatchObject({ kind: 'refused', next: expect.stringContaining('enable=false') });
+    expect(await restore(target, { configs: UNTIERED, dryRun: true })).toMatchObject({ writtenBytes: 0 });
+    expect(target.cluster.image().topicsByName.has('t')).toBe(false);
+    const { partitions, warnings } = await restore(target, { configs: UNTIERED });
+    expect(partitions.map(({ start, end }) => [start, end])).toEqual([[7, 100], [0, 2], [0, 0]]);
+    expect(warnings).toEqual(['the replication factor is 1 instead of 3', expect.stringContaining('tiering is off')]);
+    expect(await committedRecords(target, 't')).toEqual(rig.expected(7, 100));
+    expect(await allRecords(target, 't')).toEqual(before);
+    expect(configsOf(target, 't')).toEqual({ 'max.message.bytes': '5000', 'retention.ms': '-1' });
+    await target.wait(new Producer(clientOf(target)).send({ topic: 't', partition: 2, key: null, value: Buffer.from('new') }));
+    await expect(restore(target, { configs: UNTIERED })).rejects.toThrow('the cluster already has t');
+    expect((await target.wait(verifyTiers(await sourceAt(target)))).tiers).toMatchObject([{ state: 'intact', warnings: [] }]);
+    expect(rig.store.requests).toMatchObject({ put, delete: deletes });
+  }));
+
+it('ends the transactions that span the last upload as they ended in the source', () =>
+  withTier(ONE, async (rig) => {
+    const { stage } = rig;
+    await rig.topic();
+    const producers = new Map([...'abcd'].map((id) => [id, new TransactionalProducer(clientOf(stage), { transactionalId: id })]));
+    for (const producer of producers.values()) await stage.wait(producer.init());
+    // Each step takes one offset: a record, a commit (+) or an abort (-). Uploads stop at d, which stays open.
+    const open = new Set<string>();
+    for (const [offset, [id, action]] of 'a a- a c c+ b a d a+ b-'.split(' ').entries()) {
+      const producer = producers.get(id);
+      if (action === undefined && !open.has(id)) producer.begin();
+      if (action === undefined) open.add(id);
+      else open.delete(id);
+      const record = { topic: 't', partition: 0, key: null, value: Buffer.from(valueAt(offset)) };
+      await stage.wait<unknown>(action === undefined ? producer.send(record) : action === '+' ? producer.commit() : producer.abort());
+      await stage.cluster.run(100);
+    }
+    await rig.untilUploaded(7);
+    expect(rig.tier().spanning).toHaveLength(2);
+    const before = await rig.read();
+    const target = await replacement(stage);
+    await restore(target, { configs: UNTIERED });
+    expect(offsetsOf(before)).toEqual([2, 3, 6]);
+    expect(await committedRecords(target, 't')).toEqual(before);
+  }));
+
+it('continues after an interrupt at any point, while the source uploads to the same store', () =>
+  withTier(ONE, async (rig) => {
+    await rig.topic(TRIMMED);
+    await rig.produce(30);
+    await rig.untilUploaded();
+    const { tierId } = rig.tier();
+    let report: TierRestoreReport | null = null;
+    let end = 30;
+    for (let bytes = 1; report === null; bytes += 1500) {
+      let done = 0;
+      const run = restore(rig.stage, { renameTo: 'copy', onProgress: (now) => (done = now), isInterrupted: () => done >= bytes });
+      report = await run.catch((error) => (expect(error.kind).toBe('interrupted'), null));
+      await rig.produce(3);
+      await rig.untilUploaded((end += 3));
+    }
+    expect(end).toBeGreaterThan(36);
+    expect(report).toMatchObject({ tier: tierId, warnings: expect.arrayContaining([expect.stringContaining('still uploading')]) });
+    expect(await rig.read('copy')).toEqual(rig.expected(0, 30));
+    expect(rig.tier('copy').tierId).not.toBe(tierId);
+  }));
+
+it('needs a choice among the tiers of a name, and an option to undo a deletion', () =>
+  tell(ONE, async (stage) => {
+    const model = new ModelTier(stage.cluster.world);
+    model.upload({ end: 30, topic: { retentionMs: 1000 } });
+    model.upload({ end: 10, tierId: 'tier2' });
+    model.notice({ logStarts: [13, 5] });
+    model.notice({ retired: true });
+    const from = (options: Partial<TierRestoreOptions>): Promise<TierRestoreReport> =>
+      restore(stage, { configs: FOREVER, tierId: 'tier1', ...options }, LOCATION);
+
+    await expect(from({ tierId: undefined })).rejects.toMatchObject({ next: expect.stringContaining('tier2, tier1 (deleted)') });
+    await expect(from({})).rejects.toMatchObject({ kind: 'refused', next: expect.stringContaining('--undelete topic') });
+    const { warnings } = await from({ undelete: 'topic', configs: UNTIERED, dryRun: true });
+    expect(warnings.join()).toContain('will be deleted again');
+    expect((await from({ undelete: 'topic' })).partitions).toMatchObject([{ start: 13, end: 30 }, { start: 5, end: 5 }]);
+    expect(offsetsOf(await committedRecords(stage, 't'))).toEqual(between(13, 30));
+    await from({ undelete: 'records', renameTo: 'all' });
+    expect(offsetsOf(await committedRecords(stage, 'all'))).toEqual(between(0, 30));
+  }));
+
+it('stops at damage, and salvages the rest', () =>
+  tell(ONE, async (stage) => {
+    const model = new ModelTier(stage.cluster.world);
+    const first = model.upload({ end: 30 });
+    model.upload({ end: 77, after: model.upload({ end: 50, after: first, newRange: true }), logStart: 67 });
+    const from = (options: Partial<TierRestoreOptions>): Promise<TierRestoreReport> =>
+      restore(stage, { configs: FOREVER, undelete: 'records', ...options }, LOCATION);
+    await expect(from({})).rejects.toThrow('t-0, offsets 50 to 64: they were deleted before their upload');
+    expect((await from({ salvage: true, renameTo: 'joined' })).losses).toMatchObject([{ missing: [{ first: 50, last: 64 }] }]);
+    expect(offsetsOf(await committedRecords(stage, 'joined'))).toEqual([...between(0, 50), ...between(65, 77)]);
+
+    const whole = model.upload({ end: 40, tierId: 'tier2', topic: { name: 'u' } });
+    model.store.corrupt(indexKeys(whole, whole)[0]);
+    model.store.corrupt(chunkKeyAt(whole, 20));
+    const damage = { kind: 'damaged', next: expect.stringContaining('--salvage') };
+    await expect(from({ topic: 'u' })).rejects.toMatchObject({ ...damage, message: expect.stringContaining(chunkKeyAt(whole, 20)) });
+    await expect(from({ topic: 'u', replicationFactor: 1 })).rejects.toThrow('belongs to the unfinished restore');
+    expect((await from({ topic: 'u', salvage: true })).warnings.join()).toContain('u-0: missing offsets 20 to 29');
+    expect(offsetsOf(await committedRecords(stage, 'u'))).toEqual([...between(0, 20), ...between(30, 40)]);
+    await expect(from({ topic: 'u', renameTo: 'v' })).rejects.toMatchObject(damage);
+    expect((await stage.wait(abortRestore(clientOf(stage)))).topics).toEqual(['v']);
+  }));
+
+const DISK_BYTES = 2 << 20;
+const RECORD_BYTES = 64 << 10;
+const RECORDS = (10 * DISK_BYTES) / RECORD_BYTES;
+const SMALL_DISK = {
+  nodes: 1,
+  segmentBytes: 128 << 10,
+  settings: [...ONE.settings, 'disk.free.min.bytes=262144', 'checkpoint.bytes=262144'],
+  sizes: { tierChunk: 64 << 10, tierUpload: 256 << 10, tierRange: 4 << 20 },
+};
+
+it('restores a topic ten times the size of the disk from its tier and from a backup, each into a new tier', () =>
+  withTier(SMALL_DISK, async (rig) => {
+    await rig.topic(TRIMMED);
+    const producer = new Producer(clientOf(rig.stage));
+    for (let number = 0; number < RECORDS; number += 1)
+      await rig.stage.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(RECORD_BYTES, number) }));
+    await rig.untilUploaded();
+    await rig.untilTrimmed();
+    const [before, backup, { tierId }] = [await allRecords(rig.stage, 't'), await Backup.of(rig.stage), rig.tier()];
+    expect(before).toHaveLength(RECORDS);
+
+    const plain = await backup.replacement(ONE, 'plain');
+    const keys = rig.store.keys(tierId);
+    await expect(backup.restore(plain)).rejects.toThrow('topic t uses tiered storage, but the cluster has no store');
+    expect((await backup.restore(plain, { configs: UNTIERED })).warnings.join()).toContain('t: tiering is off');
+    expect(configsOf(plain, 't')).toEqual({});
+    expect(await allRecords(plain, 't')).toEqual(before);
+
+    let last = plain;
+    for (const way of ['backup', 'tier']) {
+      const target = new TierRig((last = await replacement(last, tierOptions(SMALL_DISK), way)));
+      target.cluster.machine(1).disk.capacityBytes = DISK_BYTES;
+      await (way === 'tier' ? restore(last, { tierId }) : backup.restore(last));
+      await target.untilUploaded();
+      expect(target.tier().tierId).not.toBe(tierId);
+      expect(await allRecords(last, 't')).toEqual(before);
+    }
+    expect(rig.store.keys(tierId)).toEqual(keys);
+  }));
