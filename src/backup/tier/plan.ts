@@ -127,8 +127,10 @@ async function restoreDigest(options: Options, name: string, partitions: readonl
   return (await digestOf(crypto, Buffer.from(text))).slice(0, 12);
 }
 
-const defaultOf = ({ settings }: TargetCluster, key: string): string | undefined =>
-  settings.find((each) => each.key === topicConfigDefinition(key)?.clusterKey)?.value;
+function defaultOf({ settings }: TargetCluster, key: string): string | null {
+  const definition = topicConfigDefinition(key);
+  return settings.find((each) => each.key === definition?.clusterKey)?.value ?? definition?.default ?? null;
+}
 
 /** Other defaults in the target would delete or compact the records, so the old values become configs of the topic. */
 function configsOf(source: IndexedTopic, target: TargetCluster): ReadonlyMap<string, string> {

@@ -171,13 +171,13 @@ it('stops at damage, and salvages the rest', () =>
     expect((await stage.wait(abortRestore(clientOf(stage)))).topics).toEqual(['v']);
   }));
 
-const DISK_BYTES = 2 << 20;
+const DISK_BYTES = 3 << 20;
 const RECORD_BYTES = 64 << 10;
 const RECORDS = (10 * DISK_BYTES) / RECORD_BYTES;
 const SMALL_DISK = {
   nodes: 1,
   segmentBytes: 128 << 10,
-  settings: [...ONE.settings, 'disk.free.min.bytes=262144', 'checkpoint.bytes=262144'],
+  settings: [...ONE.settings, 'disk.free.min.bytes=262144'],
   sizes: { tierChunk: 64 << 10, tierUpload: 256 << 10, tierRange: 4 << 20 },
 };
 
