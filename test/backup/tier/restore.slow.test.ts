@@ -171,19 +171,20 @@ it('stops at damage, and salvages the rest', () =>
     expect((await stage.wait(abortRestore(clientOf(stage)))).topics).toEqual(['v']);
   }));
 
-const DISK_BYTES = 3 << 20;
+const DISK_BYTES = 2 << 20;
 const RECORD_BYTES = 64 << 10;
 const RECORDS = (10 * DISK_BYTES) / RECORD_BYTES;
 const SMALL_DISK = {
   nodes: 1,
   segmentBytes: 128 << 10,
-  settings: [...ONE.settings, 'disk.free.min.bytes=262144'],
+  settings: [...ONE.settings, 'disk.free.min.bytes=524288'],
   sizes: { tierChunk: 64 << 10, tierUpload: 256 << 10, tierRange: 4 << 20 },
 };
 
 it('restores a topic ten times the size of the disk from its tier and from a backup, each into a new tier', () =>
   withTier(SMALL_DISK, async (rig) => {
-    await rig.topic(TRIMMED);
+    // The journal of flush=always would take most of so small a disk.
+    await rig.topic({ ...TRIMMED, flush: 'os' });
     const producer = new Producer(clientOf(rig.stage));
     for (let number = 0; number < RECORDS; number += 1)
       await rig.stage.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(RECORD_BYTES, number) }));
@@ -196,7 +197,7 @@ it('restores a topic ten times the size of the disk from its tier and from a bac
     const keys = rig.store.keys(tierId);
     await expect(backup.restore(plain)).rejects.toThrow('topic t uses tiered storage, but the cluster has no store');
     expect((await backup.restore(plain, { configs: UNTIERED })).warnings.join()).toContain('t: tiering is off');
-    expect(configsOf(plain, 't')).toEqual({});
+    expect(configsOf(plain, 't')).toEqual({ flush: 'os' });
     expect(await allRecords(plain, 't')).toEqual(before);
 
     let last = plain;
