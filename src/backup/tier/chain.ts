@@ -3,7 +3,6 @@
  *
  * The store also has indexes that the controller never recorded, and an unclean election may have contradicted them. The newest
  * index is therefore the one with the highest uploader's term, and then the highest offset at which its upload continued.
- * An index that ends below that offset replaces one of an older range, which was uploaded again.
  */
 import type { ObjectName, RangeIndex } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
@@ -52,7 +51,6 @@ class Chain {
   readonly #options: ChainOptions;
   /** Newest first. */
   readonly #candidates: readonly IndexSummary[];
-  readonly #replacements: readonly IndexSummary[];
   readonly #used: ObjectName[] = [];
   readonly #warnings: string[] = [];
 
@@ -62,7 +60,6 @@ class Chain {
     this.#options = options;
     const { untilMs = Infinity } = options;
     this.#candidates = partition.indexes.filter(({ uploadedMs }) => uploadedMs <= untilMs).sort(newestFirst);
-    this.#replacements = this.#candidates.filter(({ from, end }) => end < from);
   }
 
   async read(): Promise<TierLog> {
@@ -86,7 +83,7 @@ class Chain {
 
   /** Of several attempts at one upload, the longest that is complete. They are copies of the same log. */
   async #chooseNewest(): Promise<IndexSummary | undefined> {
-    const longest = this.#candidates.find(({ from, end }) => end >= from);
+    const [longest] = this.#candidates;
     const attempts = this.#candidates.filter(
       ({ uploaderTerm, from, end }) => uploaderTerm === longest?.uploaderTerm && from === longest.from && end > from,
     );
@@ -119,8 +116,7 @@ class Chain {
     const floor = undelete ? 0 : logStart;
     const parts = [storedChunks(newest)];
     for (let index = newest; index.start > floor;) {
-      const name = this.#replacementBefore(index) ?? index.previous;
-      const previous = name === null ? null : await orDamage(this.#use(name));
+      const previous = index.previous === null ? null : await orDamage(this.#use(index.previous));
       if (previous !== null && !(previous instanceof BackupError)) {
         index = previous;
         parts.push(storedChunks(index));
@@ -132,6 +128,8 @@ class Chain {
       const older = await this.#olderThan(index);
       const chunks = older === null ? [] : storedChunks(older).filter(({ end }) => end <= boundary);
       const reached = chunks.at(-1)?.end ?? older?.start ?? (previous === null ? boundary : logStart);
+      if (previous !== null && reached === boundary && boundary > logStart)
+        this.#warnings.push(`another index describes the offsets below ${boundary}, because ${cause}`);
       parts.push(this.#absent(reached, boundary, cause), chunks);
       if (older === null) break;
       index = older;
@@ -139,17 +137,11 @@ class Chain {
     return parts.toReversed().flat();
   }
 
-  /** The range before `index`, if it was uploaded again after `index` had named it. */
-  #replacementBefore(index: RangeIndex): ObjectName | undefined {
-    return this.#replacements.find(({ end, uploaderTerm }) => end === index.previous?.end && uploaderTerm >= index.uploaderTerm);
-  }
-
-  /** Takes the place of a range's last index: an earlier index of that range, or else one of the range before. */
+  /** Takes the place of a lost index: the one that has replaced it, or else the newest that reaches less far. */
   async #olderThan({ start, uploaderTerm }: RangeIndex): Promise<RangeIndex | null> {
-    const older = this.#candidates.find(
-      (each) => each.start < start && each.uploaderTerm <= uploaderTerm && each.end >= each.from,
-    );
-    return older === undefined ? null : this.#use(older);
+    const older = this.#candidates.filter((each) => each.start < start && each.uploaderTerm <= uploaderTerm);
+    const chosen = older.find(({ end }) => end === start) ?? older[0];
+    return chosen === undefined ? null : this.#use(chosen);
   }
 
   /** A range that begins at a log start inside a batch holds that whole batch. Returns where the oldest part now begins. */

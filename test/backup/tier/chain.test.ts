@@ -94,11 +94,11 @@ it('does not end early in silence when the newest index is damaged or lost', asy
   expect(await logOf(model)).toMatch(/^\[0,10\) 0-10@1 no index describes the chunks from offset 10 to 19/);
 });
 
-it('takes an older range that was uploaded again for a replacement, and not for the newest', async () => {
+it('uses the replacement of a lost index before the next range names it', async () => {
   const model = new ModelTier();
-  const lost = model.upload({ end: 10 });
-  model.upload({ end: 20, after: lost, newRange: true });
-  model.expire(10);
-  model.upload({ end: 10, tieredEnd: 20, uploaderTerm: 2 });
-  expect(await logOf(model)).toBe('[0,20) 0-10@2 10-20@1');
+  const lost = model.upload({ end: 30, after: model.upload({ end: 20, after: model.upload({ end: 10 }) }) });
+  model.upload({ end: 40, after: lost, newRange: true });
+  for (const key of indexKeys(lost, lost)) model.store.objects.delete(key);
+  model.upload({ end: 30 });
+  expect(await logOf(model)).toMatch(/^\[0,40\) 0-10@1 10-20@1 20-30@1 30-40@1 another index describes the offsets below 30/);
 });

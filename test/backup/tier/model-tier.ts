@@ -16,8 +16,6 @@ export interface Upload extends Partial<Pick<RangeIndex, 'tierId' | 'partition' 
   readonly after?: Uploaded;
   /** Begins a range, instead of extending that of `after`. */
   readonly newRange?: boolean;
-  /** The tiered end, if an older range is uploaded again. */
-  readonly tieredEnd?: number;
   readonly topic?: Partial<RangeIndex['topic']>;
   /** Replaces the contents of each chunk. */
   readonly contents?: Buffer;
@@ -57,7 +55,7 @@ export class ModelTier {
     this.store = world.store(LOCATION);
   }
 
-  upload({ end, after, newRange = false, contents, tieredEnd, ...given }: Upload): Uploaded {
+  upload({ end, after, newRange = false, contents, ...given }: Upload): Uploaded {
     const { tierId = 'tier1', partition = 0, uploaderTerm = 1, logStart = 0 } = { ...after, ...given };
     const from = Math.max(after?.end ?? 0, logStart);
     const continued = after?.end === from ? after : undefined;
@@ -75,7 +73,7 @@ export class ModelTier {
     const uploadedMs = (this.#uploads += 1);
     const index: RangeIndex = {
       ...{ tierId, partition, clusterId: 'cluster', topic: { ...TOPIC, ...after?.topic, ...given.topic } },
-      ...{ logStart, uploaderTerm, from: tieredEnd ?? from, createdMs: uploadedMs, uploadedMs, previous, start, end, chunks },
+      ...{ logStart, uploaderTerm, from, createdMs: uploadedMs, uploadedMs, previous, start, end, chunks },
       ...{ terms: [{ term: uploaderTerm, start }], aborted: [], spanning: [] },
     };
     const bytes = encodeIndex(index);
