@@ -64,7 +64,8 @@ export async function readCheckedChunk(source: TierSource, chunk: StoredChunk): 
   let next: number | null = null;
   for (const { header, bytes, end } of batchesIn(contents, chunk.key)) {
     const { baseOffset, crc } = header;
-    const follows = next === null ? baseOffset <= Math.max(chunk.start, chunk.logStart) && end > chunk.start : baseOffset === next;
+    const follows =
+      next === null ? baseOffset <= Math.max(chunk.start, chunk.logStart) && end > chunk.start : baseOffset === next;
     if (!follows) throw damaged(chunk.key, `has offset ${baseOffset} where ${next ?? chunk.start} is expected`);
     if (crc !== batchCrc(bytes)) throw damaged(chunk.key, `has an invalid batch at offset ${baseOffset}`);
     next = end;

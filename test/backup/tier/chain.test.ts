@@ -100,5 +100,7 @@ it('uses the replacement of a lost index before the next range names it', async 
   model.upload({ end: 40, after: lost, newRange: true });
   for (const key of indexKeys(lost, lost)) model.store.objects.delete(key);
   model.upload({ end: 30 });
-  expect(await logOf(model)).toMatch(/^\[0,40\) 0-10@1 10-20@1 20-30@1 30-40@1 another index describes the offsets below 30/);
+  expect(await logOf(model)).toMatch(
+    /^\[0,40\) 0-10@1 10-20@1 20-30@1 30-40@1 another index describes the offsets below 30/,
+  );
 });

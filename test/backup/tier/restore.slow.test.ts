@@ -24,7 +24,11 @@ async function sourceAt({ cluster }: Stage, location = SOURCE): Promise<TierSour
   return { store: await ports.objectStore({ location, s3: {} }), crypto };
 }
 
-async function restore(target: Stage, options: Partial<TierRestoreOptions> = {}, location = SOURCE): Promise<TierRestoreReport> {
+async function restore(
+  target: Stage,
+  options: Partial<TierRestoreOptions> = {},
+  location = SOURCE,
+): Promise<TierRestoreReport> {
   const given = { ...(await sourceAt(target, location)), client: clientOf(target), topic: 't', ...options };
   const report = await target.cluster.wait(restoreTier(given), 900_000);
   await target.cluster.run(300);
@@ -49,8 +53,10 @@ async function allRecords(stage: Stage, topic: string): Promise<readonly string[
 }
 
 const offsetsOf = (records: readonly string[]): readonly number[] => records.map((each) => Number.parseInt(each));
-const between = (start: number, end: number): readonly number[] => Array.from({ length: end - start }, (_, at) => start + at);
-const configsOf = ({ cluster }: Stage, topic: string): object => Object.fromEntries(cluster.image().topicsByName.get(topic).configs);
+const between = (start: number, end: number): readonly number[] =>
+  Array.from({ length: end - start }, (_, at) => start + at);
+const configsOf = ({ cluster }: Stage, topic: string): object =>
+  Object.fromEntries(cluster.image().topicsByName.get(topic).configs);
 
 it('restores a lost topic into a cluster without a store, with its offsets, timestamps, configs and partitions', () =>
   withTier({ settings: ['log.retention.ms=-1'] }, async (rig) => {
@@ -66,18 +72,29 @@ it('restores a lost topic into a cluster without a store, with its offsets, time
     const target = await replacement(rig.stage);
     const { put, delete: deletes } = rig.store.requests;
 
-    await expect(restore(target)).rejects.toMatchObject({ kind: 'refused', next: expect.stringContaining('enable=false') });
+    await expect(restore(target)).rejects.toMatchObject({
+      kind: 'refused',
+      next: expect.stringContaining('enable=false'),
+    });
     expect(await restore(target, { configs: UNTIERED, dryRun: true })).toMatchObject({ writtenBytes: 0 });
     expect(target.cluster.image().topicsByName.has('t')).toBe(false);
     const { partitions, warnings } = await restore(target, { configs: UNTIERED });
-    expect(partitions.map(({ start, end }) => [start, end])).toEqual([[7, 100], [0, 2], [0, 0]]);
+    expect(partitions.map(({ start, end }) => [start, end])).toEqual([
+      [7, 100],
+      [0, 2],
+      [0, 0],
+    ]);
     expect(warnings).toEqual(['the replication factor is 1 instead of 3', expect.stringContaining('tiering is off')]);
     expect(await committedRecords(target, 't')).toEqual(rig.expected(7, 100));
     expect(await allRecords(target, 't')).toEqual(before);
     expect(configsOf(target, 't')).toEqual({ 'max.message.bytes': '5000', 'retention.ms': '-1' });
-    await target.wait(new Producer(clientOf(target)).send({ topic: 't', partition: 2, key: null, value: Buffer.from('new') }));
+    await target.wait(
+      new Producer(clientOf(target)).send({ topic: 't', partition: 2, key: null, value: Buffer.from('new') }),
+    );
     await expect(restore(target, { configs: UNTIERED })).rejects.toThrow('the cluster already has t');
-    expect((await target.wait(verifyTiers(await sourceAt(target)))).tiers).toMatchObject([{ state: 'intact', warnings: [] }]);
+    expect((await target.wait(verifyTiers(await sourceAt(target)))).tiers).toMatchObject([
+      { state: 'intact', warnings: [] },
+    ]);
     expect(rig.store.requests).toMatchObject({ put, delete: deletes });
   }));
 
@@ -85,7 +102,9 @@ it('ends the transactions that span the last upload as they ended in the source'
   withTier(ONE, async (rig) => {
     const { stage } = rig;
     await rig.topic();
-    const producers = new Map([...'abcd'].map((id) => [id, new TransactionalProducer(clientOf(stage), { transactionalId: id })]));
+    const producers = new Map(
+      [...'abcd'].map((id) => [id, new TransactionalProducer(clientOf(stage), { transactionalId: id })]),
+    );
     for (const producer of producers.values()) await stage.wait(producer.init());
     // Each step takes one offset: a record, a commit (+) or an abort (-). Uploads stop at d, which stays open.
     const open = new Set<string>();
@@ -95,7 +114,9 @@ it('ends the transactions that span the last upload as they ended in the source'
       if (action === undefined) open.add(id);
       else open.delete(id);
       const record = { topic: 't', partition: 0, key: null, value: Buffer.from(valueAt(offset)) };
-      await stage.wait<unknown>(action === undefined ? producer.send(record) : action === '+' ? producer.commit() : producer.abort());
+      await stage.wait<unknown>(
+        action === undefined ? producer.send(record) : action === '+' ? producer.commit() : producer.abort(),
+      );
       await stage.cluster.run(100);
     }
     await rig.untilUploaded(7);
@@ -117,13 +138,20 @@ it('continues after an interrupt at any point, while the source uploads to the s
     let end = 30;
     for (let bytes = 1; report === null; bytes += 1500) {
       let done = 0;
-      const run = restore(rig.stage, { renameTo: 'copy', onProgress: (now) => (done = now), isInterrupted: () => done >= bytes });
+      const run = restore(rig.stage, {
+        renameTo: 'copy',
+        onProgress: (now) => (done = now),
+        isInterrupted: () => done >= bytes,
+      });
       report = await run.catch((error) => (expect(error.kind).toBe('interrupted'), null));
       await rig.produce(3);
       await rig.untilUploaded((end += 3));
     }
     expect(end).toBeGreaterThan(36);
-    expect(report).toMatchObject({ tier: tierId, warnings: expect.arrayContaining([expect.stringContaining('still uploading')]) });
+    expect(report).toMatchObject({
+      tier: tierId,
+      warnings: expect.arrayContaining([expect.stringContaining('still uploading')]),
+    });
     expect(await rig.read('copy')).toEqual(rig.expected(0, 30));
     expect(rig.tier('copy').tierId).not.toBe(tierId);
   }));
@@ -138,11 +166,19 @@ it('needs a choice among the tiers of a name, and an option to undo a deletion',
     const from = (options: Partial<TierRestoreOptions>): Promise<TierRestoreReport> =>
       restore(stage, { configs: FOREVER, tierId: 'tier1', ...options }, LOCATION);
 
-    await expect(from({ tierId: undefined })).rejects.toMatchObject({ next: expect.stringContaining('tier2, tier1 (deleted)') });
-    await expect(from({})).rejects.toMatchObject({ kind: 'refused', next: expect.stringContaining('--undelete topic') });
+    await expect(from({ tierId: undefined })).rejects.toMatchObject({
+      next: expect.stringContaining('tier2, tier1 (deleted)'),
+    });
+    await expect(from({})).rejects.toMatchObject({
+      kind: 'refused',
+      next: expect.stringContaining('--undelete topic'),
+    });
     const { warnings } = await from({ undelete: 'topic', configs: UNTIERED, dryRun: true });
     expect(warnings.join()).toContain('will be deleted again');
-    expect((await from({ undelete: 'topic' })).partitions).toMatchObject([{ start: 13, end: 30 }, { start: 5, end: 5 }]);
+    expect((await from({ undelete: 'topic' })).partitions).toMatchObject([
+      { start: 13, end: 30 },
+      { start: 5, end: 5 },
+    ]);
     expect(offsetsOf(await committedRecords(stage, 't'))).toEqual(between(13, 30));
     await from({ undelete: 'records', renameTo: 'all' });
     expect(offsetsOf(await committedRecords(stage, 'all'))).toEqual(between(0, 30));
@@ -156,14 +192,19 @@ it('stops at damage, and salvages the rest', () =>
     const from = (options: Partial<TierRestoreOptions>): Promise<TierRestoreReport> =>
       restore(stage, { configs: FOREVER, undelete: 'records', ...options }, LOCATION);
     await expect(from({})).rejects.toThrow('t-0, offsets 50 to 64: they were deleted before their upload');
-    expect((await from({ salvage: true, renameTo: 'joined' })).losses).toMatchObject([{ missing: [{ first: 50, last: 64 }] }]);
+    expect((await from({ salvage: true, renameTo: 'joined' })).losses).toMatchObject([
+      { missing: [{ first: 50, last: 64 }] },
+    ]);
     expect(offsetsOf(await committedRecords(stage, 'joined'))).toEqual([...between(0, 50), ...between(65, 77)]);
 
     const whole = model.upload({ end: 40, tierId: 'tier2', topic: { name: 'u' } });
     model.store.corrupt(indexKeys(whole, whole)[0]);
     model.store.corrupt(chunkKeyAt(whole, 20));
     const damage = { kind: 'damaged', next: expect.stringContaining('--salvage') };
-    await expect(from({ topic: 'u' })).rejects.toMatchObject({ ...damage, message: expect.stringContaining(chunkKeyAt(whole, 20)) });
+    await expect(from({ topic: 'u' })).rejects.toMatchObject({
+      ...damage,
+      message: expect.stringContaining(chunkKeyAt(whole, 20)),
+    });
     await expect(from({ topic: 'u', replicationFactor: 1 })).rejects.toThrow('belongs to the unfinished restore');
     expect((await from({ topic: 'u', salvage: true })).warnings.join()).toContain('u-0: missing offsets 20 to 29');
     expect(offsetsOf(await committedRecords(stage, 'u'))).toEqual([...between(0, 20), ...between(30, 40)]);
@@ -187,7 +228,9 @@ it('restores a topic ten times the size of the disk from its tier and from a bac
     await rig.topic({ ...TRIMMED, flush: 'os' });
     const producer = new Producer(clientOf(rig.stage));
     for (let number = 0; number < RECORDS; number += 1)
-      await rig.stage.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(RECORD_BYTES, number) }));
+      await rig.stage.wait(
+        producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(RECORD_BYTES, number) }),
+      );
     await rig.untilUploaded();
     await rig.untilTrimmed();
     const [before, backup, { tierId }] = [await allRecords(rig.stage, 't'), await Backup.of(rig.stage), rig.tier()];
@@ -204,6 +247,8 @@ it('restores a topic ten times the size of the disk from its tier and from a bac
     for (const way of ['backup', 'tier']) {
       const target = new TierRig((last = await replacement(last, tierOptions(SMALL_DISK), way)));
       target.cluster.machine(1).disk.capacityBytes = DISK_BYTES;
+      // The node measures its free space at intervals.
+      await target.cluster.run(10_000);
       await (way === 'tier' ? restore(last, { tierId }) : backup.restore(last));
       await target.untilUploaded();
       expect(target.tier().tierId).not.toBe(tierId);
