@@ -91,8 +91,9 @@ export function storeBytesOf(image: MetadataImage, { id, partitions }: Topic): n
 }
 
 function placed({ topic, partition, message }: Omit<TierProblem, 'sinceMs'>): string {
-  if (topic === undefined || message.includes(topic)) return message;
-  return `${topic}${partition === undefined ? '' : `-${partition}`}: ${message}`;
+  if (topic === undefined) return message;
+  const name = partition === undefined ? topic : `${topic}-${partition}`;
+  return message.includes(name) ? message : `${name}: ${message}`;
 }
 
 function problemFindings(problems: NodeTiers['problems'], perKind: number): readonly Result[] {

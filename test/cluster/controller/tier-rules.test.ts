@@ -108,6 +108,29 @@ it('needs a working store only to turn tiering on, and keeps its id while it has
   expect(scene.image.tiers.storeId).toBe('store-2');
 });
 
+it('refuses tiering in a declaration, whose sender tests no store', () => {
+  const scene = new TierScene();
+  const queue = { vhost: '/', name: 's', topic: 's', durable: true, autoDelete: false, configs: ON, home: null };
+  const declare = (given) =>
+    scene.run({ kind: 'change-routing', change: { kind: 'declare-queue', queue: { ...queue, arguments: given } } });
+  expect(declare({}).message).toMatch('queue.mode=queue needs');
+  expect(declare({ 'x-queue-type': 'stream' }).message).toMatch('the store was not tested');
+});
+
+it('keeps a stream tiered when its policy changes', () => {
+  const scene = new TierScene();
+  const route = (change) => scene.run({ kind: 'change-routing', change }).kind;
+  const queue = { vhost: '/', name: 't', topic: 't', durable: true, autoDelete: false, configs: {}, home: null };
+  route({ kind: 'declare-queue', queue: { ...queue, arguments: { 'x-queue-type': 'stream' } } });
+  expect(scene.alter('t', { ...ON, 'local.retention.ms': '5000' })).toBe('done');
+  const { tier } = scene.find('t');
+  const policy = { name: 'p', pattern: '.*', applyTo: 'all', priority: 0, definition: { 'max-age': '2s' } };
+  expect(route({ kind: 'set-policy', vhost: '/', policy })).toBe('done');
+  expect(settingsOf(scene).tier).toMatchObject({ ...tier, localRetentionMs: 2000 });
+  expect(route({ kind: 'delete-queue', topic: 't' })).toBe('done');
+  expect([...scene.image.tiers.retired.keys()]).toEqual([tier.id]);
+});
+
 it('accepts only the defaults at the floor', () => {
   const scene = new TierScene(FLOOR_LEVEL);
   expect(scene.create('t', { ...COMPACT, 'remote.storage.enable': 'false', 'local.retention.ms': '-2' })).toBe('done');

@@ -1,5 +1,6 @@
 /** What the sender of a command found when it tested the store, before tiering is turned on. */
 import { defineMethod } from '../../../replication/rpc/index.ts';
+import { REMOTE_STORAGE } from '../../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../../metadata/index.ts';
 import * as is from '../commands/shapes.ts';
 import type { Shape } from '../commands/shapes.ts';
@@ -21,7 +22,9 @@ export function isStoreInUse({ tiers }: MetadataImage): boolean {
 
 /** Null if tiering may be turned on. */
 export function invalidStore(check: StoreCheck | undefined): string | null {
-  return check !== undefined && 'problem' in check ? check.problem : null;
+  if (check === undefined)
+    return `the store was not tested: try again, and set ${REMOTE_STORAGE} on the topic, not in a stream's declaration`;
+  return 'problem' in check ? check.problem : null;
 }
 
 /** An operator may change to another store while no tier has objects. */

@@ -29,7 +29,7 @@ export function withTierRecords(
   const turnsOn = topics.some((topic) => wantsTiering(topic) && topic.tier === undefined);
   return [
     ...records,
-    ...(turnsOn ? storeRecords(image, store ?? { id: randomHex(random) }) : []),
+    ...(turnsOn ? storeRecords(image, store) : []),
     ...barred.map(({ id }) => ({ kind: 'tier-barred', topicId: id }) as const),
     ...topics.flatMap((topic) => switchOf(topic, random)),
   ];
