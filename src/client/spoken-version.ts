@@ -1,7 +1,7 @@
 /**
  * Which version of an API to speak: the newest that both sides know and this client is written for.
  *
- * The client's own ends: Produce by topic name (13 and later go by id), OffsetFetch before topic ids, Fetch, ListOffsets and
+ * The client's own ends: Produce by topic name (13 and later go by id), OffsetFetch before topic ids, Fetch and
  * Metadata where later versions bring nothing, AddPartitionsToTxn (4 and later are for brokers). Everything else: as new as the
  * schema. A client may be told to keep to older ones.
  */
@@ -13,7 +13,6 @@ const NEWEST: ReadonlyMap<string, number> = new Map([
   ['Fetch', 13],
   ['OffsetFetch', 9],
   ['Metadata', 12],
-  ['ListOffsets', 7],
 ]);
 
 /**

@@ -16,11 +16,13 @@ const metric = (rig, name, kind) =>
     .metrics()
     .find((each) => each.name === `flotilla_tier_${name}` && each.labels.kind === kind)?.value;
 
+let runs = 0;
+
 async function describe(rig, format, silentNode) {
   const { cluster } = rig;
   const brokers = viewOf(rig).status().brokers.filter(({ node }) => node !== silentNode);
   const views = Object.fromEntries(brokers.map(({ node, admin }) => [admin, viewOf(rig, node)]));
-  const { context, output } = cannedContext({ format, views, ports: cluster.clientPorts('cli'), bootstrap: cluster.bootstrap() });
+  const { context, output } = cannedContext({ format, views, ports: cluster.clientPorts(`cli-${(runs += 1)}`), bootstrap: cluster.bootstrap() });
   await cluster.wait(describeTopic(context, 't').finally(() => context.access.close()));
   return format === 'json' ? JSON.parse(output()) : output();
 }
@@ -70,7 +72,7 @@ it('shows both tiers everywhere, and the lag and the problem while the store is 
 
 it('shows what a silent leader knows as unknown, and damage in the store as degraded', async () => {
   await withTier({}, async (rig) => {
-    await rig.topic({}, 't', { replicas: 1 });
+    await rig.topic({}, 't', { replicationFactor: 1 });
     const leader = rig.leaderNode();
     const { ok } = serveApi(rig.cluster, { node: (leader % 3) + 1 });
     expect((await describe(rig, 'json', leader)).tier).toEqual({ storeBytes: null, lag: null, problems: [] });

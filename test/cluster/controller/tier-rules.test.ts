@@ -119,7 +119,7 @@ it('refuses tiering in a declaration, whose sender tests no store', () => {
 
 it('keeps a stream tiered when its policy changes', () => {
   const scene = new TierScene();
-  const route = (change) => scene.run({ kind: 'change-routing', change }).kind;
+  const route = (change, instance) => scene.run({ kind: 'change-routing', change, instance }).kind;
   const queue = { vhost: '/', name: 't', topic: 't', durable: true, autoDelete: false, configs: {}, home: null };
   route({ kind: 'declare-queue', queue: { ...queue, arguments: { 'x-queue-type': 'stream' } } });
   expect(scene.alter('t', { ...ON, 'local.retention.ms': '5000' })).toBe('done');
@@ -127,7 +127,7 @@ it('keeps a stream tiered when its policy changes', () => {
   const policy = { name: 'p', pattern: '.*', applyTo: 'all', priority: 0, definition: { 'max-age': '2s' } };
   expect(route({ kind: 'set-policy', vhost: '/', policy })).toBe('done');
   expect(settingsOf(scene).tier).toMatchObject({ ...tier, localRetentionMs: 2000 });
-  expect(route({ kind: 'delete-queue', topic: 't' })).toBe('done');
+  expect(route({ kind: 'delete-queue', topic: 't' }, scene.find('t').id)).toBe('done');
   expect([...scene.image.tiers.retired.keys()]).toEqual([tier.id]);
 });
 

@@ -161,7 +161,10 @@ await expectAlerts('CertificateExpiring');
 await issueCertificate(365);
 await expectAlerts();
 renameSync(store, `${store}.unmounted`);
-await expectAlerts('TierFailed');
+await flotilla(nodes[0].kafka, 'topic alter history --config local.retention.ms=1 --config segment.ms=1');
+// Nodes notice at their next upload, which a closed segment makes due.
+for (const value of ['a', 'b']) await producer.send({ topic: 'history', messages: [{ value }] });
+await expectAlerts('TierFailed', 'TierProblem');
 renameSync(`${store}.unmounted`, store);
 await expectAlerts();
 await flotilla(sourceKafka, 'topic delete deleted');
