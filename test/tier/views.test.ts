@@ -20,9 +20,16 @@ let runs = 0;
 
 async function describe(rig, format, silentNode) {
   const { cluster } = rig;
-  const brokers = viewOf(rig).status().brokers.filter(({ node }) => node !== silentNode);
+  const brokers = viewOf(rig)
+    .status()
+    .brokers.filter(({ node }) => node !== silentNode);
   const views = Object.fromEntries(brokers.map(({ node, admin }) => [admin, viewOf(rig, node)]));
-  const { context, output } = cannedContext({ format, views, ports: cluster.clientPorts(`cli-${(runs += 1)}`), bootstrap: cluster.bootstrap() });
+  const { context, output } = cannedContext({
+    format,
+    views,
+    ports: cluster.clientPorts(`cli-${(runs += 1)}`),
+    bootstrap: cluster.bootstrap(),
+  });
   await cluster.wait(describeTopic(context, 't').finally(() => context.access.close()));
   return format === 'json' ? JSON.parse(output()) : output();
 }
@@ -63,7 +70,9 @@ it('shows both tiers everywhere, and the lag and the problem while the store is 
     expect([tier.lag.records, metric(rig, 'upload_lag_offsets'), health.state]).toEqual([5, 5, 'healthy']);
     expect(tier.problems).toContain('store-unavailable');
     expect(metric(rig, 'upload_lag_seconds')).toBeGreaterThan(0);
-    expect(await describe(rig, 'table')).toMatch(/size on disk.*size in store.*5 offsets.*store-unavailable.*local start/s);
+    expect(await describe(rig, 'table')).toMatch(
+      /size on disk.*size in store.*5 offsets.*store-unavailable.*LOCAL START/s,
+    );
     expect(findingsOf(rig)).toContainEqual({ severity: 'error', message: expect.any(String), fix: expect.any(String) });
     expect(viewOf(rig).status()).toMatchObject({ verdict: 'healthy', warnings: expect.any(Array) });
     rig.store.condition = 'up';
@@ -79,7 +88,13 @@ it('shows what a silent leader knows as unknown, and damage in the store as degr
     expect(await describe(rig, 'table', leader)).toMatch(/size in store +unknown\nupload lag +unknown/);
 
     const { tier } = rig.cluster.node(leader).node;
-    const problem = { kind: 'damaged-object', message: 'chunk 7 is missing', next: 'restore it', topic: 't', partition: 0 };
+    const problem = {
+      kind: 'damaged-object',
+      message: 'chunk 7 is missing',
+      next: 'restore it',
+      topic: 't',
+      partition: 0,
+    };
     tier.status = () => ({ partitions: [], problems: Array.from({ length: 7 }, () => problem) });
     const topic = await ok('GET /topics/t');
     expect([topic.health.state, viewOf(rig).status().verdict]).toEqual(['degraded', 'degraded']);
