@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const JAVA = 'JDK 17 and Maven';
+const S3_SERVER = 'minio or weed (conda-forge: minio-server, seaweedfs)';
 
 /** `build` is `all`, only the `bin` bundles, or `none`. `needs` is what the task needs besides Node. */
 const task = (build, entry, about, needs) => ({ build, entry, about, needs });
@@ -50,6 +51,9 @@ const GROUPS = {
       'back up under load, lose all disks, and resume a killed restore', 'Linux'),
     'backup:s3': task('bin', 'test/e2e/operations/backup-s3.ts',
       'back up to S3, prune and restore', "SeaweedFS's weed (conda-forge: seaweedfs)"),
+    'tier:s3': task('bin', 'test/e2e/tier/drill.ts',
+      'write, read and restore a tiered topic ten times the size of the disks, through kills and outages',
+      `Linux, root or user namespaces, and ${S3_SERVER}`),
     'tls:migrate': task('bin', 'test/e2e/operations/migrate-to-tls.ts',
       'move a cluster to TLS under load'),
     'deploy:check': task('bin', 'test/e2e/deploy/check-settings.ts',
@@ -76,6 +80,8 @@ const GROUPS = {
       'JMS messages a second, against ActiveMQ', JAVA),
     'mirror:speed': task('bin', 'test/bench/mirror.ts',
       'how fast a mirror catches up, against a producer', 'Linux'),
+    'tier:speed': task('bin', 'test/bench/tier.ts',
+      'the requests, rates and latency of tiered storage', `Linux, and ${S3_SERVER}`),
     'workers:speed': task('bin', 'test/bench/workers.ts',
       'the CPU time of two workers, against one process', 'Linux'),
     'scrub:speed': task('bin', 'test/bench/scrub.ts',

@@ -332,10 +332,10 @@ export function settingVariables(environment: Environment): Record<string, strin
   return Object.fromEntries(readEnvironment(environment).values.map(({ place }) => [place, environment[place] ?? '']));
 }
 
-/** The environment of a node: FLOTILLA_* variables that are no settings stay with the CLI. */
+/** The environment of a node: FLOTILLA_* variables that are no settings stay with the CLI, except those of tests. */
 export function nodeEnvironment(environment: Environment): Record<string, string | undefined> {
-  const known = new Set(readEnvironment(environment).values.map(({ place }) => place)).add('FLOTILLA_TEST_TIERING');
+  const known = new Set(readEnvironment(environment).values.map(({ place }) => place));
   return Object.fromEntries(
-    Object.entries(environment).filter(([name]) => !name.startsWith('FLOTILLA_') || known.has(name)),
+    Object.entries(environment).filter(([name]) => !/^FLOTILLA_(?!TEST_)/.test(name) || known.has(name)),
   );
 }

@@ -1,75 +1,36 @@
 /**
- * `npm run task -- backup:s3`: the backup commands against SeaweedFS on loopback. Needs `weed` on the PATH, or its path in WEED.
+ * `npm run task -- backup:s3 [--server seaweedfs|minio]`: the backup commands against a real S3 server on loopback. Needs `weed` or
+ * `minio` on the PATH, or its path in WEED or MINIO.
  *
  * It covers a killed, a resumed and an incremental backup, prune and restore.
  */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import aws4 from 'aws4';
+import { parseArgs } from 'node:util';
 import { forEachLimited } from '../../../src/backup/index.ts';
 import { repositoryPorts } from '../../../src/cli/backup/open-repository.ts';
-import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
 import { runCommand, startCommand } from '../command.ts';
 import { until } from '../deadline.ts';
 import '../kafkajs-timer.ts';
+import { startS3Server } from '../s3-server.ts';
 import { readAll } from '../stock-client.ts';
 import { withCluster } from '../with-cluster.ts';
 
+const { values } = parseArgs({ options: { server: { type: 'string', default: 'seaweedfs' } } });
 const PATIENCE_MS = 120_000;
 const LOCATION = 's3://backups/eu west/a+b&ü';
 const folder = mkdtempSync(join(tmpdir(), 'flotilla-s3-'));
 const keyFile = join(folder, 'backup.key');
-const ports = await freePorts(8, '127.0.0.1', nodeRandom());
-const host = `127.0.0.1:${ports[0]}`;
-const credentials = { accessKeyId: 'flotilla', secretAccessKey: randomBytes(20).toString('hex') };
-const environment = {
-  AWS_ENDPOINT_URL_S3: `http://${host}`,
-  AWS_ACCESS_KEY_ID: credentials.accessKeyId,
-  AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
-  AWS_SESSION_TOKEN: '',
-};
+const server = await startS3Server(values.server, 'backups');
+const environment = { ...server.environment, AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${server.port}` };
 const [TO, FROM] = [
   ['--to', LOCATION, '--key-file', keyFile] as const,
   ['--from', LOCATION, '--key-file', keyFile] as const,
 ];
 const { store } = await repositoryPorts({ to: LOCATION }, environment);
-
-function startSeaweed() {
-  const keys = [{ accessKey: credentials.accessKeyId, secretKey: credentials.secretAccessKey }];
-  writeFileSync(
-    join(folder, 's3.json'),
-    JSON.stringify({ identities: [{ name: 'test', credentials: keys, actions: ['Admin'] }] }),
-  );
-  const listeners = ['s3', 'master', 'volume', 'filer'].flatMap((name, at) => [
-    `-${name}.port=${ports[2 * at]}`,
-    `-${name}.port.grpc=${ports[2 * at + 1]}`,
-  ]);
-  const local = ['-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false', '-s3.port.iceberg=0'];
-  const files = [
-    '-dir=.',
-    '-s3.config=s3.json',
-    '-filer.localSocket=filer.sock',
-    '-s3.localSocket=s3.sock',
-    '-volume.minFreeSpace=100MiB',
-  ];
-  const args = ['server', '-s3', '-master.volumeSizeLimitMB=256', '-volume.max=32', ...local, ...files, ...listeners];
-  return spawn(process.env['WEED'] ?? 'weed', args, { cwd: folder, stdio: 'ignore' });
-}
-
-async function createBucket(): Promise<boolean> {
-  const { headers } = aws4.sign({ service: 's3', host, method: 'PUT', path: '/backups' }, credentials);
-  const { status } = await fetch(`http://${host}/backups`, {
-    method: 'PUT',
-    headers: headers as Record<string, string>,
-  });
-  await store.put('probe', Buffer.from('ready'));
-  return status === 200 || status === 409;
-}
 
 async function flotilla(args: readonly string[], input = ''): Promise<string> {
   const { code, stdout, stderr } = await runCommand(args, { environment, input, milliseconds: PATIENCE_MS });
@@ -86,7 +47,7 @@ async function expectFailure(args: readonly string[], code: number, cause: RegEx
   });
   assert.match(result.stderr, cause);
   assert.equal(result.code, code);
-  assert.ok(!result.stderr.includes(credentials.secretAccessKey));
+  assert.ok(!result.stderr.includes(environment.AWS_SECRET_ACCESS_KEY));
 }
 
 const lines = (count: number): string[] => Array.from({ length: count }, () => randomBytes(512).toString('hex'));
@@ -141,10 +102,7 @@ async function refusals(): Promise<void> {
 }
 
 writeFileSync(keyFile, randomBytes(32).toString('hex'));
-const seaweed = startSeaweed();
 try {
-  await once(seaweed, 'spawn');
-  await until('SeaweedFS', PATIENCE_MS, createBucket);
   let records: readonly string[] = [];
   await withCluster({ nodes: 3 }, async ({ bootstrap }) => void (records = await backUp(bootstrap)));
   await prune();
@@ -158,6 +116,6 @@ try {
   });
   await refusals();
 } finally {
-  if (seaweed.kill('SIGKILL')) await once(seaweed, 'exit');
+  await server.stop();
   rmSync(folder, { recursive: true, force: true });
 }
