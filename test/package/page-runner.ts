@@ -14,7 +14,7 @@ import { until } from '../e2e/deadline.ts';
 
 const TIMEOUT_MS = 150_000;
 /** The reader repeats these until they show what the page shows. */
-const QUERIES = /flotilla (cluster status|explain cluster|dlq show|message find)/;
+const QUERIES = /flotilla (cluster status|explain cluster|dlq show|message find|topic describe events)/;
 /** From a protocol's usual port to its distance from another base port. */
 const PROTOCOL_OFFSETS = { 5672: 300, 8081: 400 };
 /** Where the members of an embedded log listen. */

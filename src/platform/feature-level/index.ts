@@ -79,6 +79,7 @@ export const FeatureLevel = {
    * - The cluster config `cluster.restored.from`.
    * - `tombstonesGoneEnd` in group records.
    * - The author of a schedule, the config `queue.growth.allow.reorder`, and `placedAmong` in a publish stream.
+   * - Tiered storage: its topic configs, the records `tier-*`, the tiers in a snapshot, and their commands and calls.
    */
   V9: 9,
 } as const;
