@@ -13,8 +13,8 @@ import { noticeOn, runControls } from '../backup/run-controls.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import type { Terminal } from '../open-context.ts';
-import { keyValuePairs } from '../option-values.ts';
 import { bytesText, counted, facts, listing, printable, render, table } from '../output.ts';
+import { configValues } from '../units.ts';
 
 interface StoreFlags extends S3Flags {
   readonly from?: string;
@@ -85,7 +85,7 @@ export async function tierVerify(
 
 export async function tierRestore(context: CliContext, topic: string, flags: RestoreFlags): Promise<void> {
   const { replicationFactor, undelete, salvage, dryRun = false } = flags;
-  const configs = new Map(keyValuePairs(flags.config ?? [], '--config'));
+  const configs = new Map(Object.entries(configValues(flags.config ?? [], '--config')));
   const [controls, bar] = [runControls(context), progressBar(context)];
   const report = await restoreTier({
     ...(await openSource(flags, controls)),

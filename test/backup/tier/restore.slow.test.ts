@@ -6,7 +6,8 @@ import { abortRestore } from '../../../src/backup/restore/index.ts';
 import { restoreTier, verifyTiers } from '../../../src/backup/tier/index.ts';
 import type { TierRestoreOptions, TierRestoreReport, TierSource } from '../../../src/backup/tier/index.ts';
 import { Consumer, deleteRecords, Producer, TransactionalProducer } from '../../../src/client/index.ts';
-import { indexKeys } from '../../../src/tier/format/index.ts';
+import { indexKeys, parseKey } from '../../../src/tier/format/index.ts';
+import { serveApi } from '../../rigs/http-api-rig.ts';
 import { Backup, clientOf, committedRecords, crypto } from '../../rigs/restore-rig.ts';
 import { tell } from '../../rigs/story.ts';
 import { tierOptions, TierRig, TRIMMED, valueAt, withTier } from '../../rigs/tier-rig.ts';
@@ -154,6 +155,23 @@ it('continues after an interrupt at any point, while the source uploads to the s
     });
     expect(await rig.read('copy')).toEqual(rig.expected(0, 30));
     expect(rig.tier('copy').tierId).not.toBe(tierId);
+  }));
+
+it("verifies a store against the cluster's metadata, which alone shows that the newest upload is lost", () =>
+  withTier(ONE, async (rig) => {
+    await rig.topic();
+    await rig.produce(70);
+    await rig.untilUploaded();
+    const { tiers: recorded } = await serveApi(rig.cluster).ok('GET /cluster/tiers');
+    const source = await sourceAt(rig.stage);
+    const verify = async (options = {}) => (await rig.stage.wait(verifyTiers({ ...source, ...options }))).tiers;
+    expect(await verify({ recorded })).toMatchObject([{ topic: 't', state: 'intact', warnings: [] }]);
+    const newest = rig.indexes().at(-1);
+    for (const key of rig.store.keys(newest.tierId)) if (parseKey(key).end > newest.from) rig.store.objects.delete(key);
+    expect(await verify()).toMatchObject([{ state: 'intact' }]);
+    expect((await verify({ recorded }))[0].problems).toContain(
+      `t-0: the cluster records uploads up to offset 70, but a restore would end at ${newest.from}`,
+    );
   }));
 
 it('needs a choice among the tiers of a name, and an option to undo a deletion', () =>

@@ -133,7 +133,7 @@ export class Verifier {
     this.#led.report('check', {
       kind: 'copies-differ',
       message: `the store and node ${node} hold different records: ${result.reason}`,
-      next: 'the disks are not trimmed; run `flotilla cluster verify` to compare the replicas, and keep both copies',
+      next: 'the disks are not trimmed; run `flotilla partition verify` to compare the replicas, and keep both copies',
     });
   }
 
