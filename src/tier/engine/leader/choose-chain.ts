@@ -25,7 +25,8 @@ export function chooseChain(uploads: readonly Upload[], tier: PartitionTier, cor
     .filter((each) => agreesWithTier(each, tier) && agreesWithLog(each, core))
     .sort(newestFirst);
   const byDigest = new Map(uploads.map((each) => [each.range.indexDigest, each]));
-  for (const newest of candidates) {
+  // An earlier range that was written again ends below its starting point.
+  for (const newest of candidates.filter(({ range, from }) => range.end >= from)) {
     const logStart = Math.max(tier.logStart, newest.logStart);
     const chain = chainOf(newest, { byDigest, candidates, tier, logStart });
     if (chain === null) continue;
@@ -65,9 +66,8 @@ function chainOf(newest: Upload, { byDigest, candidates, tier, logStart }: Searc
   while (oldest.range.base > Math.max(logStart, tier.tieredEnd)) {
     const { previous } = oldest;
     if (previous === null) return null;
-    const next = oldest;
-    const earlier = (): Upload | undefined => candidates.find(({ range }) => range.end < previous.end);
-    oldest = byDigest.get(previous.digest) ?? unreadable(previous, earlier(), next, tier);
+    const found = byDigest.get(previous.digest) ?? candidates.find(({ range }) => range.end === previous.end);
+    oldest = found ?? unreadable(previous, oldest, candidates, tier);
     chain.push(oldest);
   }
   const { base } = oldest.range;
@@ -78,7 +78,8 @@ function chainOf(newest: Upload, { byDigest, candidates, tier, logStart }: Searc
  * Stands for an index of which both copies are lost, from the end of the newest readable one before it. Readers wait there as at any
  * damaged object, and the later ranges are kept.
  */
-function unreadable(name: ObjectName, earlier: Upload | undefined, next: Upload, tier: PartitionTier): Upload {
+function unreadable(name: ObjectName, next: Upload, candidates: readonly Upload[], tier: PartitionTier): Upload {
+  const earlier = candidates.find(({ range, from }) => range.end < name.end && range.end >= from);
   const base = earlier?.range.end ?? Math.max(tier.tieredEnd, Math.min(next.logStart, name.end - 1));
   const term = (earlier ?? tier).terms.at(-1)?.term ?? 0;
   return {
