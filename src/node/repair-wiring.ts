@@ -13,6 +13,7 @@ import {
   majorityOf,
   partitionOf,
 } from '../partition/index.ts';
+import type { Partition } from '../partition/index.ts';
 import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
 import { LogRepairs } from '../replication/repair/index.ts';
 import type { RepairOutcome } from '../replication/repair/index.ts';
@@ -67,6 +68,7 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
       const { holes, isLost } = repairs.lasting(group);
       if (partition !== null && holes.length > 0) void node.later.queueHoles.handOver(partition);
       if (partition !== null && isLost) void node.later.queueHoles.expire(partition, ports.clock.wallNow());
+      if (partition !== null) trimTieredHoles(partition);
       giveWay(group, outcome);
     },
   });
@@ -82,6 +84,13 @@ export function makeRepairs(node: RepairingNode): LogRepairs {
     partition?.queueHooks?.onRewritten(from);
   });
   return repairs;
+}
+
+/** The store has these records. The trim waits until the digests of their chunks have been checked. */
+function trimTieredHoles({ tier, leading, replica, starts }: Partition): void {
+  if (tier === null || leading === null) return;
+  const hole = replica.log.integrity.holes.findLast(({ base }) => base < tier.tieredEnd);
+  if (hole !== undefined) starts.advanceLocal(Math.min(hole.end, tier.tieredEnd));
 }
 
 function isOlder({ transport }: RepairingNode, peer: NodeId): boolean {
