@@ -198,13 +198,14 @@ export class TransactionalClient {
   async read(
     topic: string,
     partition: number,
+    firstOffset = 0,
   ): Promise<{ readonly values: readonly string[]; readonly decided: boolean }> {
     const values: string[] = [];
     const leader = (): Promise<number | null> => Promise.resolve(this.#cluster.leader(topic, partition));
     const { schema } = API_TABLE.fetch;
     const found = (answer: Decoded<typeof schema.response>): FetchedPartition | undefined =>
       answer.responses[0]?.partitions[0];
-    for (let from = 0; ;) {
+    for (let from = firstOffset; ;) {
       const partitions = [{ partition, fetchOffset: from, partitionMaxBytes: 1 << 20 }];
       const body = { replicaId: -1, maxWaitMs: 0, minBytes: 0, isolationLevel: 1, topics: [{ topic, partitions }] };
       const answer = await this.#until(leader, schema, 11, body, (each) => found(each)?.errorCode);

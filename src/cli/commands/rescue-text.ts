@@ -41,7 +41,8 @@ export function planText({ plan, applied }: RescueResult, setting: Setting): str
     lossTable(plan.partitions) ?? 'No partition loses a record that was acknowledged with acks=all.',
     recreated.length > 0 &&
       `Recreated without their configs, with unlimited retention: ${names(recreated)}\n` +
-        'One that is internal, or whose name is taken, is called salvaged.NAME.ID.',
+        'One that is internal, or whose name is taken, is called salvaged.NAME.ID.\n' +
+        'If one was tiered, its earlier records stay in the store: see `flotilla tier restore`.',
     setAside.length > 0 &&
       `Moved to the quarantine, because they were deleted or moved, or their creation is lost: logs of ${names(setAside)}`,
     unknown.length > 0 && ['What no survivor can know:', ...unknown.map((line) => `  ${line}`)].join('\n'),

@@ -4,7 +4,7 @@ import { Producer } from '../../../src/client/index.ts';
 import { electUncleanly } from '../../rigs/damage.ts';
 import { TRIMMED, valueAt, withTier } from '../../rigs/tier-rig.ts';
 import type { TierRig } from '../../rigs/tier-rig.ts';
-import { createOn, FIVE_NODES, quarantined, restart, transactor, untilIsr, untilLeads, valuesOf } from './leader-rig.ts';
+import { createOn, FIVE_NODES, quarantined, restart, setConfigs, transactor, untilIsr, untilLeads, valuesOf } from './leader-rig.ts';
 
 async function send({ cluster }: TierRig, value: string, options = {}): Promise<number> {
   const producer = new Producer(cluster.client(`producer of ${value}`), options);
@@ -52,11 +52,11 @@ it('an unclean leader whose longer log differs at the tiered end continues there
     const { cluster } = rig;
     await createOn(rig, [5, 4]);
     await rig.produce(3);
-    cluster.world.network.cut(cluster.machine(5), cluster.machine(4));
+    cluster.world.network.partition([cluster.machine(5)], [cluster.machine(4)]);
     for (let count = 0; count < 6; count += 1) await send(rig, `foreign ${count}`, { acks: 1, idempotent: false });
     cluster.kill(5);
-    cluster.heal();
     await untilLeads(rig, 4);
+    cluster.heal();
     await rig.produce(3);
     await rig.untilUploaded(6);
     await electStale(rig);
@@ -111,7 +111,7 @@ it.each([
     const expected = isCommit ? ['tiered', 'local'] : ['next'];
     expect(await valuesOf(rig)).toEqual(expected);
     await rig.untilUploaded();
-    await rig.stage.wait(rig.stage.admin.alterTopicConfigs('t', { set: TRIMMED }));
+    await setConfigs(rig, TRIMMED);
     await rig.produce(14);
     await rig.untilTrimmed(7);
     expect((await valuesOf(rig)).slice(0, -14)).toEqual(expected);
@@ -126,7 +126,7 @@ it('a moved replica copies only the local log, and then serves the history', () 
     await rig.untilTrimmed(30);
     const { localStart } = rig.leader();
     const partitions = [{ topic: 't', partition: 0, replicas: [5] }];
-    await cluster.wait(cluster.node(1).node.commands().submit({ kind: 'reassign-partitions', partitions }, millis(5000)));
+    await cluster.wait(cluster.node(1).node.commands().submit({ kind: 'reassign-partitions', partitions, allowReplicationFactorChange: false }, millis(5000)));
     await rig.until('the move is done', () => cluster.record('t', 0).replicas.join() === '5');
     await untilLeads(rig, 5);
     expect(rig.leader().localStart).toBeGreaterThanOrEqual(localStart);

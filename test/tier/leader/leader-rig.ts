@@ -1,5 +1,7 @@
 import { expect } from 'vitest';
 import type { SimCluster } from '../../../chaos/cluster/index.ts';
+import { AdminClient } from '../../../src/client/index.ts';
+import { clientOf } from '../../rigs/restore-rig.ts';
 import { TransactionalClient } from '../../rigs/transactional-client.ts';
 import type { TierRig } from '../../rigs/tier-rig.ts';
 
@@ -45,3 +47,8 @@ export async function transactor({ cluster }: TierRig, id: string): Promise<Tran
 
 export const valuesOf = async (rig: TierRig): Promise<readonly string[]> =>
   (await rig.read()).map((record) => record.slice(record.indexOf(':') + 1));
+
+export function setConfigs({ cluster }: TierRig, configs: Readonly<Record<string, string>>): Promise<void> {
+  const changes = Object.entries(configs).map(([key, value]) => ({ key, value }));
+  return cluster.wait(new AdminClient(clientOf({ cluster })).alterConfigs({ kind: 'topic', name: 't' }, changes));
+}

@@ -6,7 +6,7 @@ import { indexKeys } from '../../../src/tier/format/index.ts';
 import { Disaster } from '../../node/rescue/rescue-rig.ts';
 import { electUncleanly } from '../../rigs/damage.ts';
 import { tierOptions, TierRig, TRIMMED, valueAt } from '../../rigs/tier-rig.ts';
-import { quarantined, restart, untilLeads } from './leader-rig.ts';
+import { quarantined, restart, setConfigs, untilLeads } from './leader-rig.ts';
 
 const TIERED = { 'remote.storage.enable': 'true', 'min.insync.replicas': '1', ...TRIMMED };
 
@@ -91,11 +91,9 @@ it('an upload that a later term contradicts is ignored', async () => {
   await rig.untilUploaded();
   cluster.kill(5);
   await rig.until('node 4 is alone', () => cluster.record('t', 0).isr.length === 1);
-  const indexes = () => rig.store.keys().filter((key) => key.endsWith('.index1')).length;
-  const before = indexes();
   rig.store.condition = 'down';
   await disaster.send('t', 'ended', 'ended', 'ended');
-  rig.store.onChange = () => void (indexes() > before && cluster.node(4) !== null && cluster.kill(4));
+  rig.store.onChange = ({ key }) => void (key.includes('.index') && cluster.node(4) !== null && cluster.kill(4));
   rig.store.condition = 'up';
   await rig.until('node 4 dies', () => cluster.node(4) === null);
   rig.store.condition = 'down';
@@ -106,6 +104,7 @@ it('an upload that a later term contradicts is ignored', async () => {
   await cluster.run(100);
   expect(rig.tier()).toMatchObject({ tieredEnd: 10, needsListing: true });
   rig.store.condition = 'up';
+  expect(rig.store.keys().join()).toMatch(/013-\w+\.index/);
   await rig.produce(1);
   expect(await rig.read()).toEqual(rig.expected(0, 12));
 });
@@ -165,7 +164,7 @@ it('uploads go on once the operator repeats a lost deletion that had passed the 
 
 it('if turning tiering on is lost, the log starts where the disk does, and the objects stay', async () => {
   const { disaster, cluster, rig, strike } = await withStaleVoter({});
-  await cluster.wait(disaster.admin().alterTopicConfigs('t', { set: TIERED }));
+  await setConfigs(rig, TIERED);
   await fillAndTrim(rig);
   await strike();
   const keys = rig.store.keys();
@@ -184,7 +183,7 @@ it('turning tiering off ends the wait for a store that is gone', async () => {
   await disaster.start(1, 4);
   await rig.until('the problem', () => kinds(rig).includes('awaiting-listing'));
   const set = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' };
-  await cluster.wait(disaster.admin().alterTopicConfigs('t', { set }));
+  await setConfigs(rig, set);
   await rig.produce(1);
   expect((await rig.read()).at(-1)).toBe(`10:${valueAt(10)}`);
 });

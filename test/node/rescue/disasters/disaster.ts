@@ -36,7 +36,7 @@ const topic = fc.record({
   isRecreated: fc.boolean(),
 });
 
-export const disasters = fc
+const untiered = fc
   .record({
     seed: fc.noShrink(fc.nat()),
     fates: fc
@@ -56,6 +56,15 @@ export const disasters = fc
     isAtFloor: fc.constantFrom(false, false, false, true),
   })
   .filter(({ fates }) => fates.some(({ disk }) => disk !== 'gone'));
+
+/** One more topic. No effect at the floor. */
+const tieredTopic = fc.record({
+  replicas: fc.constantFrom(3, 3, 1, 2),
+  createdIn: fc.constantFrom(0, 0, 0, 1),
+  isTrimmed: fc.constantFrom(true, true, false),
+});
+
+export const disasters = fc.tuple(untiered, sometimes(tieredTopic)).map(([rest, tiered]) => ({ ...rest, tiered }));
 
 export type Disaster = typeof disasters extends fc.Arbitrary<infer Value> ? Value : never;
 export type Fate = Disaster['fates'][number];

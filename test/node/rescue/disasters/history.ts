@@ -2,10 +2,12 @@
 import { SimCluster } from '../../../../chaos/cluster/index.ts';
 import { AdminClient, ClientError, GroupAdmin, openClient, Producer } from '../../../../src/client/index.ts';
 import type { KafkaClient } from '../../../../src/client/index.ts';
+import { partitionTier } from '../../../../src/cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../src/cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
 import { FLOOR_LEVEL } from '../../../../src/platform/feature-level/index.ts';
 import { upsertion } from '../../../security/sasl-cluster.ts';
+import { tierOptions, TRIMMED } from '../../../rigs/tier-rig.ts';
 import { TransactionalClient } from '../../../rigs/transactional-client.ts';
 import { ROUNDS } from './disaster.ts';
 import type { Disaster } from './disaster.ts';
@@ -15,6 +17,8 @@ export const OFFSETS_TOPIC = '__consumer_offsets';
 const TRANSACTIONS_TOPIC = '__transaction_state';
 /** Long enough for every running node to store and apply what is committed. */
 const QUIET_MS = 500;
+/** Each round fills a range and several segments, which are trimmed by its end. */
+const SMALL_TIER = { segmentBytes: 200, sizes: { tierChunk: 200, tierRange: 400, tierUploadMs: 100, tierCheckMs: 200 } };
 
 export interface Written {
   /** Unique, and found in the files by a plain search. */
@@ -38,6 +42,8 @@ export interface UsedTopic extends Entry {
   readonly records: Written[];
   /** The group's last commit. */
   committed: number | null;
+  /** The highest tiered end that was recorded. */
+  tieredEnd: number;
 }
 
 export class History {
@@ -50,6 +56,7 @@ export class History {
   /** By node, the end of the metadata that it had applied when it stopped. */
   readonly metadataEnds = new Map<number, number>();
   readonly #voters: readonly number[];
+  readonly #tiered: Disaster['tiered'];
   #clients = 0;
   #values = 0;
 
@@ -64,7 +71,9 @@ export class History {
       ...(hasAutopilot ? ['autopilot.initial=balance'] : []),
       ...(isAtFloor ? [`feature.level.initial=${FLOOR_LEVEL}`] : []),
     ];
-    this.cluster = new SimCluster({ seed, nodes: 2 * fates.length, voters: this.#voters.length, settings });
+    const options = { seed, nodes: 2 * fates.length, voters: this.#voters.length, settings };
+    this.#tiered = isAtFloor ? null : (disaster.tiered ?? null);
+    this.cluster = new SimCluster(this.#tiered === null ? options : { seed, ...tierOptions({ ...options, ...SMALL_TIER }) });
   }
 
   /** It knows only the nodes that run. */
@@ -121,7 +130,10 @@ export class History {
   async #stop(node: number): Promise<void> {
     const { cluster } = this;
     const { stop } = this.disaster.fates[node - 1];
-    this.metadataEnds.set(node, cluster.node(node).node.image().end);
+    const image = cluster.node(node).node.image();
+    this.metadataEnds.set(node, image.end);
+    for (const topic of this.topics)
+      topic.tieredEnd = Math.max(topic.tieredEnd, partitionTier(image, topic.id, 0)?.tieredEnd ?? 0);
     if (stop === 'clean') await cluster.wait(cluster.stop(node), 120_000);
     else if (stop === 'kill') cluster.kill(node);
     else cluster.powerLoss(node);
@@ -155,7 +167,7 @@ export class History {
   async #changeTopics(round: number): Promise<void> {
     const { cluster } = this;
     const admin = new AdminClient(this.client());
-    for (const [at, wanted] of this.disaster.topics.entries()) {
+    for (const [at, wanted] of [...this.disaster.topics, ...this.#tieredTopics()].entries()) {
       const { isQueue, replication, replicas, createdIn, deletedIn, isRecreated } = wanted;
       const name = `${isQueue ? 'queue' : 'topic'}${at}`;
       const old = deletedIn === round ? this.#existing().find((topic) => topic.name === name) : undefined;
@@ -164,7 +176,7 @@ export class History {
         old.deletedAt = this.image.end;
       }
       if (old === undefined ? createdIn !== round : !isRecreated) continue;
-      const configs = { replication, ...(isQueue && { 'queue.mode': 'queue' }) };
+      const configs = { replication, ...(isQueue && { 'queue.mode': 'queue' }), ...wanted.configs };
       const replicationFactor = Math.min(replicas, cluster.nodes().length);
       await cluster.wait(admin.createTopic({ name, partitions: 1, replicationFactor, configs }));
       const { end: createdAt, topicsByName } = this.image;
@@ -176,9 +188,16 @@ export class History {
         deletedAt: null,
         records: [],
         committed: null,
+        tieredEnd: 0,
       });
     }
     await cluster.run(1500);
+  }
+
+  #tieredTopics() {
+    if (this.#tiered === null) return [];
+    const configs = { 'remote.storage.enable': 'true', ...(this.#tiered.isTrimmed && TRIMMED) };
+    return [{ ...this.#tiered, isQueue: false, replication: 'isr', deletedIn: null, isRecreated: false, configs }];
   }
 
   #isWritable(name: string): boolean {
@@ -253,6 +272,7 @@ export class History {
       const record = this.#note(topic, {
         state: outcome === 'commit' ? 'acknowledged' : 'aborted',
         isTransactional: true,
+        offset: cluster.replica(cluster.leader(topic.name, 0), topic.name, 0).logEnd,
       });
       await succeeds(producer.write(topic.name, 0, [record.value]));
       if (outcome !== 'open') await succeeds(producer.end(outcome === 'commit'));

@@ -28,7 +28,8 @@ function lossesIn({ plan }: Evidence, isMeant: (partition) => boolean) {
 }
 
 /** A transaction's outcome can be lost with any later offset. */
-function covers({ best, mayLoseTail, logEnd, damaged }, { offset, isTransactional }: Written): boolean {
+function covers({ best, mayLoseTail, logEnd, tieredEnd = 0, damaged }, { offset, isTransactional }: Written): boolean {
+  if (offset < tieredEnd) return false;
   if (best === null || isTransactional === true || (mayLoseTail && offset >= logEnd)) return true;
   return damaged.some(({ firstOffset, endOffset }) => firstOffset <= offset && offset < endOffset);
 }
@@ -51,8 +52,9 @@ function checkMetadata({ history, plan }: Evidence): void {
 async function readTopic(history: History, { name }: UsedTopic): Promise<readonly string[]> {
   const { cluster } = history;
   const reader = new TransactionalClient(cluster, `reader of ${name}`, 'reader', 2);
+  const { firstOffset } = cluster.replica(cluster.leader(name, 0), name, 0);
   for (let waited = 0; waited < DECIDED_WITHIN_MS; waited += 3000) {
-    const { values, decided } = await cluster.wait(reader.read(name, 0));
+    const { values, decided } = await cluster.wait(reader.read(name, 0, firstOffset));
     if (decided) return values;
     await cluster.run(3000);
   }
@@ -97,6 +99,10 @@ async function useTopic(evidence: Evidence, topic: UsedTopic, isLossy: boolean):
   return values.filter((value) => value !== NEW_VALUE);
 }
 
+function isInStore({ cluster }: History, { value }: Written): boolean {
+  return [...cluster.store().objects.values()].some(({ contents }) => contents.includes(value));
+}
+
 async function checkRecords(evidence: Evidence, topic: UsedTopic): Promise<void> {
   const { history, plan, intact } = evidence;
   // A topic whose creation is lost gets another name if its own is taken.
@@ -117,11 +123,18 @@ async function checkRecords(evidence: Evidence, topic: UsedTopic): Promise<void>
   );
   if (topic.deletedAt !== null) return;
   const kept = valuesOn(survivorsOf(history).map((node) => history.cluster.machine(node)));
+  const isTiered = history.image.topicsById.get(topic.id)?.tier !== undefined;
   const isSetAside = plan.setAside.some(({ topicId }) => topicId === topic.id);
   for (const record of topic.records.filter(
     ({ state, value }) => state === 'acknowledged' && !values.includes(value),
   )) {
     const what = `${record.value} at offset ${record.offset} of ${topic.name}`;
+    const isUploaded = record.offset < topic.tieredEnd;
+    expect(isUploaded && isTiered, `${what} was uploaded, and is not read`).toBe(false);
+    if (isUploaded) {
+      expect(isInStore(history, record), `${what} is left in the store of a topic whose creation is lost`).toBe(true);
+      continue;
+    }
     const isNamed = exists ? losses.some((loss) => covers(loss, record)) : isSetAside || !intact.has(record.value);
     expect(isNamed, `${what} is lost, and the plan did not name it (intact copy: ${intact.has(record.value)})`).toBe(
       true,
