@@ -129,7 +129,9 @@ export class LedPartition {
     const { partition, tier } = this.led;
     // A trim inside a segment frees nothing, but it can pass a hole.
     const upTo = (limit: number): number =>
-      limit >= wanted ? wanted : Math.max(segmentEndBelow(partition, limit), Math.min(limit, partition.starts.wantedLocal));
+      limit >= wanted
+        ? wanted
+        : Math.max(segmentEndBelow(partition, limit), Math.min(limit, partition.starts.wantedLocal));
     partition.starts.trimLocal(upTo(partition.starts.verifiedEnd));
     const settled = this.#shared.settled.of(tier);
     if (settled !== null) this.#verifier.advance(settled, upTo(settled.tieredEnd));

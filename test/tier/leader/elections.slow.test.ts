@@ -4,7 +4,17 @@ import { Producer } from '../../../src/client/index.ts';
 import { electUncleanly } from '../../rigs/damage.ts';
 import { TRIMMED, valueAt, withTier } from '../../rigs/tier-rig.ts';
 import type { TierRig } from '../../rigs/tier-rig.ts';
-import { createOn, FIVE_NODES, quarantined, restart, setConfigs, transactor, untilIsr, untilLeads, valuesOf } from './leader-rig.ts';
+import {
+  createOn,
+  FIVE_NODES,
+  quarantined,
+  restart,
+  setConfigs,
+  transactor,
+  untilIsr,
+  untilLeads,
+  valuesOf,
+} from './leader-rig.ts';
 
 async function send({ cluster }: TierRig, value: string, options = {}): Promise<number> {
   const producer = new Producer(cluster.client(`producer of ${value}`), options);
@@ -42,7 +52,10 @@ it('an unclean leader with a short log continues at the tiered end, while the st
     await restart(rig.cluster, 4);
     await untilIsr(rig, 4, 5);
     await rig.untilUploaded(21);
-    expect(rig.replicas().map(({ localStart, logEnd }) => [localStart, logEnd])).toEqual([[20, 21], [20, 21]]);
+    expect(rig.replicas().map(({ localStart, logEnd }) => [localStart, logEnd])).toEqual([
+      [20, 21],
+      [20, 21],
+    ]);
     expect(quarantined(rig.cluster, 4)).toContain('lost');
     expect(await rig.read()).toEqual([...rig.expected(0, 20), '20:new']);
   }));
@@ -126,7 +139,12 @@ it('a moved replica copies only the local log, and then serves the history', () 
     await rig.untilTrimmed(30);
     const { localStart } = rig.leader();
     const partitions = [{ topic: 't', partition: 0, replicas: [5] }];
-    await cluster.wait(cluster.node(1).node.commands().submit({ kind: 'reassign-partitions', partitions, allowReplicationFactorChange: false }, millis(5000)));
+    await cluster.wait(
+      cluster
+        .node(1)
+        .node.commands()
+        .submit({ kind: 'reassign-partitions', partitions, allowReplicationFactorChange: false }, millis(5000)),
+    );
     await rig.until('the move is done', () => cluster.record('t', 0).replicas.join() === '5');
     await untilLeads(rig, 5);
     expect(rig.leader().localStart).toBeGreaterThanOrEqual(localStart);

@@ -26,7 +26,11 @@ async function damageEverywhere(rig: TierRig, ...bases: number[]): Promise<void>
 }
 
 const recover = ({ cluster }: TierRig) => cluster.wait(cluster.node(1).node.losses.accept('t', 0));
-const gaps = ({ cluster }: TierRig) => cluster.image().topicsByName.get('t').gaps?.map(({ base, end }) => [base, end]);
+const gaps = ({ cluster }: TierRig) =>
+  cluster
+    .image()
+    .topicsByName.get('t')
+    .gaps?.map(({ base, end }) => [base, end]);
 
 it('the leader trims past a hole that all replicas have, but only once the store has shown the records', () =>
   withTier(OPTIONS, async (rig) => {

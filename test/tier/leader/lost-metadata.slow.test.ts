@@ -13,7 +13,7 @@ const TIERED = { 'remote.storage.enable': 'true', 'min.insync.replicas': '1', ..
 async function start(nodes: number, replicas: readonly number[], configs: object = TIERED) {
   const disaster = new Disaster(tierOptions({ nodes, voters: 3 }));
   const { cluster } = disaster;
-  await disaster.start(...cluster.numbers());
+  await cluster.startAll();
   await disaster.create('t', replicas, configs);
   const rig = new TierRig({ cluster, wait: (work) => cluster.wait(work) } as never);
   await rig.produce(10);
@@ -32,7 +32,8 @@ async function withStaleVoter(configs: object = TIERED) {
     disaster.lose(2, 3);
     const { disk } = cluster.machine(4);
     disk.writeBack();
-    for (const path of disk.paths().filter((each) => /@metadata\/|\/journal\//.test(each))) disk.truncateAtRest(path, 0);
+    for (const path of disk.paths().filter((each) => /@metadata\/|\/journal\//.test(each)))
+      disk.truncateAtRest(path, 0);
     disaster.damage(4);
     return disaster.rescue([1, 4]);
   };

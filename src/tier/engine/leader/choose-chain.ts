@@ -25,16 +25,22 @@ export function chooseChain(uploads: readonly Upload[], tier: PartitionTier, cor
     .filter((each) => agreesWithTier(each, tier) && agreesWithLog(each, core))
     .sort(newestFirst);
   const byDigest = new Map(uploads.map((each) => [each.range.indexDigest, each]));
-  // An earlier range that was written again ends below its starting point.
-  for (const newest of candidates.filter(({ range, from }) => range.end >= from)) {
+  for (const best of candidates) {
+    const newest = candidates.find((each) => isRewriteOf(each, best)) ?? best;
     const logStart = Math.max(tier.logStart, newest.logStart);
     const chain = chainOf(newest, { byDigest, candidates, tier, logStart });
     if (chain === null) continue;
-    const { uploaderTerm, spanning } = newest;
+    const [uploaderTerm, spanning] = [best.uploaderTerm, newest.spanning];
     const terms = chain.flatMap((each) => each.terms);
     return { ranges: chain.map(({ range }) => range), logStart, uploaderTerm, terms, spanning };
   }
   return NOTHING;
+}
+
+/** A range that was written again after a loss in the store ranks below the earlier, shorter versions of its index. */
+function isRewriteOf({ range, from, terms }: Upload, earlier: Upload): boolean {
+  if (from !== range.base || range.base !== earlier.range.base || range.end <= earlier.range.end) return false;
+  return terms.findLast(({ start }) => start < earlier.range.end)?.term === earlier.terms.at(-1)?.term;
 }
 
 function agreesWithTier({ uploaderTerm, terms }: Upload, tier: PartitionTier): boolean {
@@ -79,7 +85,7 @@ function chainOf(newest: Upload, { byDigest, candidates, tier, logStart }: Searc
  * damaged object, and the later ranges are kept.
  */
 function unreadable(name: ObjectName, next: Upload, candidates: readonly Upload[], tier: PartitionTier): Upload {
-  const earlier = candidates.find(({ range, from }) => range.end < name.end && range.end >= from);
+  const earlier = candidates.find(({ range }) => range.end < name.end);
   const base = earlier?.range.end ?? Math.max(tier.tieredEnd, Math.min(next.logStart, name.end - 1));
   const term = (earlier ?? tier).terms.at(-1)?.term ?? 0;
   return {

@@ -1,6 +1,7 @@
 /**
  * Generated disasters: each node ends current, stale, damaged or gone, and the operator does only what `cluster rescue` prints.
- * `DISASTER_RUNS` tries more seeds, and `DISASTER_SHRINK=1` simplifies a failure. A rescue breaks the Raft invariants on purpose, so
+ * `DISASTER_RUNS` and `TIERED_DISASTER_RUNS` try more seeds, and `DISASTER_SHRINK=1` simplifies a failure. A rescue
+ * breaks the Raft invariants on purpose, so
  * these clusters run without the chaos checkers.
  */
 import fc from 'fast-check';
@@ -39,7 +40,7 @@ it.each([...seedRange(Number(process.env['DISASTER_RUNS'] ?? 2)), ...ONCE_FAILED
   'a cluster is rescued from the disaster of TEST_SEED=%i',
   (seed) =>
     fc.assert(
-      fc.asyncProperty(disasters, (disaster) => survive(ONCE_FAILED.includes(seed) ? { ...disaster, tiered: null } : disaster)),
+      fc.asyncProperty(disasters, (disaster) => survive(disaster)),
       {
         seed,
         numRuns: 1,
@@ -47,6 +48,14 @@ it.each([...seedRange(Number(process.env['DISASTER_RUNS'] ?? 2)), ...ONCE_FAILED
         endOnFailure: process.env['DISASTER_SHRINK'] !== '1',
       },
     ),
+);
+
+it.each(seedRange(Number(process.env['TIERED_DISASTER_RUNS'] ?? 1)))(
+  'a tiered topic keeps its uploads in the disaster of TEST_SEED=%i',
+  (seed) => {
+    const withTier = disasters.filter(({ tiered, isAtFloor }) => tiered !== null && !isAtFloor);
+    return survive(fc.sample(withTier, { seed: seed + 1_000_000, numRuns: 1, unbiased: true })[0]);
+  },
 );
 
 it('notices a plan that picks stale metadata', async () => {

@@ -5,6 +5,7 @@ import type { KafkaClient } from '../../../../src/client/index.ts';
 import { partitionTier } from '../../../../src/cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../src/cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
+import { preloadTier } from '../../../../src/node/lazy-tier.ts';
 import { FLOOR_LEVEL } from '../../../../src/platform/feature-level/index.ts';
 import { upsertion } from '../../../security/sasl-cluster.ts';
 import { tierOptions, TRIMMED } from '../../../rigs/tier-rig.ts';
@@ -18,7 +19,10 @@ const TRANSACTIONS_TOPIC = '__transaction_state';
 /** Long enough for every running node to store and apply what is committed. */
 const QUIET_MS = 500;
 /** Each round fills a range and several segments, which are trimmed by its end. */
-const SMALL_TIER = { segmentBytes: 200, sizes: { tierChunk: 200, tierRange: 400, tierUploadMs: 100, tierCheckMs: 200 } };
+const SMALL_TIER = {
+  segmentBytes: 200,
+  sizes: { tierChunk: 200, tierRange: 400, tierUploadMs: 100, tierCheckMs: 200 },
+};
 
 export interface Written {
   /** Unique, and found in the files by a plain search. */
@@ -73,7 +77,9 @@ export class History {
     ];
     const options = { seed, nodes: 2 * fates.length, voters: this.#voters.length, settings };
     this.#tiered = isAtFloor ? null : (disaster.tiered ?? null);
-    this.cluster = new SimCluster(this.#tiered === null ? options : { seed, ...tierOptions({ ...options, ...SMALL_TIER }) });
+    this.cluster = new SimCluster(
+      this.#tiered === null ? options : { seed, ...tierOptions({ ...options, ...SMALL_TIER }) },
+    );
   }
 
   /** It knows only the nodes that run. */
@@ -90,6 +96,7 @@ export class History {
 
   async play(): Promise<void> {
     const { cluster, disaster } = this;
+    await preloadTier();
     cluster.startDead(cluster.numbers().slice(this.members.length));
     await cluster.untilReady();
     await this.#startCoordinators();

@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { chooseChain } from '../../../src/tier/engine/leader/choose-chain.ts';
+
+/** `terms` maps each start to its term. */
+function upload(base: number, from: number, end: number, uploaderTerm: number, more = {}, terms = { [base]: 1 }) {
+  const range = { base, end, indexDigest: `${base}-${from}-${end}-${uploaderTerm}` };
+  const starts = Object.entries(terms).map(([start, term]) => ({ term, start: Number(start) }));
+  return { range, from, uploaderTerm, logStart: 0, previous: null, spanning: [], terms: starts, ...more };
+}
+
+const after = ({ range }) => ({ previous: { end: range.end, digest: range.indexDigest } });
+const RECORDED = { logStart: 0, tieredEnd: 10, ranges: [{ base: 0, end: 10 }], terms: [{ term: 1, start: 0 }] };
+const core = (kind: string, end: number) => ({
+  role: { kind },
+  log: { start: 0, startTerm: 0, end, terms: [{ term: 1, start: 0 }] },
+});
+
+function chosen(uploads, tier = RECORDED, replica = core('idle', 0)) {
+  return chooseChain(uploads, tier as never, replica as never).ranges.map(({ base, end }) => `${base}-${end}`);
+}
+
+it('prefers the upload of the later term to a longer one whose history has ended', () => {
+  expect(chosen([upload(0, 10, 90, 1), upload(0, 10, 30, 2, {}, { 0: 1, 20: 2 })])).toEqual(['0-30']);
+});
+
+it('ignores an upload that the recorded terms contradict', () => {
+  const tier = { ...RECORDED, terms: [...RECORDED.terms, { term: 2, start: 5 }] };
+  expect(chosen([upload(0, 3, 90, 1)], tier)).toEqual([]);
+});
+
+it('prefers a rewritten range to a shorter version of it', () => {
+  expect(chosen([upload(0, 10, 30, 2), upload(0, 0, 50, 1)])).toEqual(['0-50']);
+});
+
+it('takes the replacement of a lost index', () => {
+  const next = upload(50, 50, 70, 1, after(upload(0, 30, 50, 1)));
+  expect(chosen([upload(0, 0, 50, 1), next])).toEqual(['0-50', '50-70']);
+});
+
+it('begins at a log start that has passed the tiered end', () => {
+  expect(chosen([upload(40, 40, 70, 1, { logStart: 40 })])).toEqual(['40-70']);
+});
+
+it('gives a log that already leads nothing beyond its end', () => {
+  expect(chosen([upload(0, 10, 30, 1), upload(0, 30, 50, 1)], RECORDED, core('leader', 40))).toEqual(['0-30']);
+});
