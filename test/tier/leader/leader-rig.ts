@@ -14,7 +14,14 @@ export function createOn(rig: TierRig, replicas: readonly number[], configs = {}
 }
 
 export const untilIsr = (rig: TierRig, ...nodes: number[]): Promise<void> =>
-  rig.until(`the ISR is ${nodes.join()}`, () => rig.cluster.record('t', 0).isr.toSorted().join() === nodes.join());
+  rig.until(
+    `the ISR is ${nodes.join()}`,
+    () =>
+      rig.cluster
+        .record('t', 0)
+        .isr.toSorted((a, b) => a - b)
+        .join() === nodes.join(),
+  );
 
 export const untilLeads = (rig: TierRig, node: number): Promise<void> =>
   rig.until(`node ${node} leads`, () => rig.cluster.replica(node, 't', 0)?.leading != null);

@@ -164,7 +164,7 @@ it('uploads go on once the operator repeats a lost deletion that had passed the 
 });
 
 it('if turning tiering on is lost, the log starts where the disk does, and the objects stay', async () => {
-  const { disaster, cluster, rig, strike } = await withStaleVoter({});
+  const { disaster, rig, strike } = await withStaleVoter({});
   await setConfigs(rig, TIERED);
   await fillAndTrim(rig);
   await strike();
@@ -178,7 +178,7 @@ it('if turning tiering on is lost, the log starts where the disk does, and the o
 });
 
 it('turning tiering off ends the wait for a store that is gone', async () => {
-  const { disaster, cluster, rig, strike } = await withStaleVoter();
+  const { disaster, rig, strike } = await withStaleVoter();
   await strike();
   rig.store.condition = 'down';
   await disaster.start(1, 4);
