@@ -13,7 +13,6 @@ export type {
 export type { ForwardMark } from './producers/forward-marks.ts';
 export type { QueueHooks } from './queue-hooks.ts';
 export type { StoreReader, TierHooks, TierRead, TierRun, TierSearch, TierSource } from './tier-hooks.ts';
-export { bytesOnlyInStore } from './tier-reads.ts';
 export { claimedProducer, TV2_SINCE } from './writes/partition-writes.ts';
 export type { SequencedBatch } from './producers/producer.ts';
 export type { DescribedProducer } from './producers/producer-state.ts';

@@ -51,7 +51,7 @@ import type { MarkerOutcome, TransactionMarker } from './transactions/transactio
 import { firstOffsetOf } from './tier-hooks.ts';
 import type { StoreReader, TierHooks, TierRun } from './tier-hooks.ts';
 import {
-  endOfEmptyRun,
+  bytesOnlyInStore, endOfEmptyRun,
   endOfTieredTerm,
   findInTiers,
   findLargestInTiers,
@@ -238,6 +238,10 @@ export class Partition {
   /** As of the metadata that this node has applied. Null unless the topic is tiered. */
   get tier(): PartitionTier | null {
     return this.#tier;
+  }
+  /** About the size of the log in both tiers, with each record counted once. */
+  get totalBytes(): number {
+    return this.replica.log.sizeBytes + bytesOnlyInStore(this);
   }
   get logEnd(): Offset {
     return this.replica.log.logEnd;

@@ -12,7 +12,6 @@ import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
-import { bytesOnlyInStore } from '../tier-reads.ts';
 
 /** No caller stops commits for longer, apart from `leaseAllowance`. */
 export const LEASE_MS_MAX = 5000;
@@ -154,7 +153,7 @@ function cutEnd(partition: Partition, image: MetadataImage): Offset | null {
 
 function describe(partition: Partition, end: Offset): LedPartition {
   const { id, replica, firstOffset } = partition;
-  const { core, term, log } = replica;
+  const { core, term } = replica;
   const voters = core.config.policy === 'quorum' ? (votersOf(core) ?? []).map(({ node }) => node) : [];
   const lastTerm = termBefore(core, end) ?? 0;
   return [
@@ -165,7 +164,7 @@ function describe(partition: Partition, end: Offset): LedPartition {
     end,
     lastTerm,
     isCompacted(partition),
-    log.sizeBytes + bytesOnlyInStore(partition),
+    partition.totalBytes,
     voters,
   ];
 }

@@ -3,7 +3,6 @@
  * and searches by key. RocketMQ's remoting protocol loads this module.
  */
 import type { LogRecord } from '../../../../storage/batch/index.ts';
-import { bytesOnlyInStore } from '../../../partition/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import type { QueueEngine } from '../../engine/index.ts';
@@ -73,7 +72,7 @@ function extentOf(partition: Partition): Result<Extent> {
   return ok({
     start: partition.firstOffset,
     end,
-    bytes: partition.replica.log.sizeBytes + bytesOnlyInStore(partition),
+    bytes: partition.totalBytes,
   });
 }
 
@@ -112,7 +111,7 @@ async function search(
   if (last.kind === 'error') return last;
   const recordBytes = Math.max(
     1,
-    partition.replica.log.sizeBytes / Math.max(1, partition.logEnd - partition.localStart),
+    partition.totalBytes / Math.max(1, partition.logEnd - partition.firstOffset),
   );
   const wanted = Buffer.from(request.key);
   const found: StoredMessage[] = [];

@@ -1,9 +1,8 @@
 /** The chunks and indexes of a node's readers, each kind in a cache of its own. */
-import { millis } from '../../../../raft/index.ts';
 import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
 import { memoryBudget } from '../../../config/index.ts';
 import type { Partition, PartitionId, TierSource, TierUnavailable } from '../../../partition/index.ts';
-import { describeStoreError, isStoreError } from '../../../platform/ports/index.ts';
+import { describeStoreError, isStoreError, sleep } from '../../../platform/ports/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import { loadChunk, loadIndex } from '../../format/index.ts';
 import type { BadObject, IndexedAbort, ObjectSource, RangeIndex, TierChunk, TierPlace } from '../../format/index.ts';
@@ -46,6 +45,8 @@ export class Downloads {
   readonly #context: TierContext;
   readonly #clock: Clock;
   readonly #source: ObjectSource;
+  readonly #waiting = new Set<() => void>();
+  #isClosed = false;
 
   constructor(context: TierContext) {
     const { config, ports } = context.host.options;
@@ -103,16 +104,14 @@ export class Downloads {
     for (;;) {
       const result = attempt();
       const leftMs = deadline - this.#clock.now();
-      if (!isUnavailable(result) || result.download === undefined || leftMs <= 0) return result;
-      await new Promise<void>((resolve) => {
-        const wake = (): void => {
-          timer.cancel();
-          partition.unwatch(wake);
-          resolve();
-        };
-        const timer = this.#clock.setTimer(millis(Math.ceil(leftMs)), wake);
-        partition.watch(wake);
-      });
+      if (!isUnavailable(result) || result.download === undefined || leftMs <= 0 || this.#isClosed) return result;
+      const wakers = new Set<() => void>();
+      const wake = (): void => wakers.forEach((each) => each());
+      partition.watch(wake);
+      this.#waiting.add(wake);
+      await sleep(this.#clock, Math.ceil(leftMs), wakers);
+      this.#waiting.delete(wake);
+      partition.unwatch(wake);
     }
   }
 
@@ -121,6 +120,8 @@ export class Downloads {
   }
 
   close(): void {
+    this.#isClosed = true;
+    for (const wake of this.#waiting) wake();
     this.chunks.close();
     this.#indexes.close();
     this.damage.close();
@@ -175,6 +176,7 @@ export class Downloads {
   ): Promise<Loaded | string> {
     try {
       const loaded = await loading;
+      if (this.#isClosed) return 'the node is shutting down';
       if (loaded.kind !== 'loaded') return this.damage.report(span, loaded);
       this.damage.onLoaded(span);
       return loaded;
