@@ -51,7 +51,8 @@ import type { MarkerOutcome, TransactionMarker } from './transactions/transactio
 import { firstOffsetOf } from './tier-hooks.ts';
 import type { StoreReader, TierHooks, TierRun } from './tier-hooks.ts';
 import {
-  bytesOnlyInStore, endOfEmptyRun,
+  bytesOnlyInStore,
+  endOfEmptyRun,
   endOfTieredTerm,
   findInTiers,
   findLargestInTiers,

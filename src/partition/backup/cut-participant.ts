@@ -156,15 +156,5 @@ function describe(partition: Partition, end: Offset): LedPartition {
   const { core, term } = replica;
   const voters = core.config.policy === 'quorum' ? (votersOf(core) ?? []).map(({ node }) => node) : [];
   const lastTerm = termBefore(core, end) ?? 0;
-  return [
-    id.topicId,
-    id.index,
-    term,
-    firstOffset,
-    end,
-    lastTerm,
-    isCompacted(partition),
-    partition.totalBytes,
-    voters,
-  ];
+  return [id.topicId, id.index, term, firstOffset, end, lastTerm, isCompacted(partition), partition.totalBytes, voters];
 }

@@ -32,11 +32,26 @@ it('a store that hangs or is down delays no local read, and gives no wrong answe
       rig.store.condition = condition;
       // A request that hangs ends at its deadline.
       await rig.cluster.run(condition === 'down' ? 30_000 : 0);
-      const mixed = await reader.fetch([['t', 0], ['local', 0]], { maxWaitMs: 5000, minBytes: 1 << 20 });
-      expect(mixed).toMatchObject([{ error: 'ok', bases: [], logStartOffset: 0 }, { error: 'ok', bases: [0, 1] }]);
+      const mixed = await reader.fetch(
+        [
+          ['t', 0],
+          ['local', 0],
+        ],
+        { maxWaitMs: 5000, minBytes: 1 << 20 },
+      );
+      expect(mixed).toMatchObject([
+        { error: 'ok', bases: [], logStartOffset: 0 },
+        { error: 'ok', bases: [0, 1] },
+      ]);
       expect(mixed[0].tookMs).toBeLessThan(50);
-      const idle = await reader.fetch([['t', 0], ['local', 2]]);
-      expect(idle.map(({ error, tookMs }) => [error, tookMs >= 500 && tookMs < 550])).toEqual([['ok', true], ['ok', true]]);
+      const idle = await reader.fetch([
+        ['t', 0],
+        ['local', 2],
+      ]);
+      expect(idle.map(({ error, tookMs }) => [error, tookMs >= 500 && tookMs < 550])).toEqual([
+        ['ok', true],
+        ['ok', true],
+      ]);
       const [alone] = await reader.fetch([['t', 0]]);
       expect([alone.error, alone.bases]).toEqual([condition === 'down' ? 'KAFKA_STORAGE_ERROR' : 'ok', []]);
       expect((await reader.fetch([['t', 19]]))[0].bases).toEqual([19]);
@@ -75,7 +90,9 @@ it('readers wait at a damaged chunk until it is restored', () =>
     const intact = rig.store.objects.get(key);
     rig.store.objects.set(key, { ...intact, contents: Buffer.alloc(intact.contents.length) });
     expect(await reader.fetch([['t', chunk.start]])).toMatchObject([{ error: 'KAFKA_STORAGE_ERROR' }]);
-    expect(rig.problems()).toMatchObject([{ kind: 'damaged-object', topic: 't', message: expect.stringContaining(key) }]);
+    expect(rig.problems()).toMatchObject([
+      { kind: 'damaged-object', topic: 't', message: expect.stringContaining(key) },
+    ]);
     expect((await reader.fetch([['t', chunk.end]]))[0].bases[0]).toBe(chunk.end);
     rig.store.objects.set(key, intact);
     expect((await reader.fetch([['t', chunk.start]], { maxWaitMs: 10_000 }))[0].bases[0]).toBe(chunk.start);
@@ -100,30 +117,37 @@ it('a read or a search that a trim overtakes continues in the store', () =>
     rig.store.heal();
     await rig.untilTrimmed(12);
     overtake();
-    expect(await rig.stage.wait(reading)).toMatchObject({ kind: 'read', logStart: 0, run: { positions: [{ base: 1 }] } });
+    expect(await rig.stage.wait(reading)).toMatchObject({
+      kind: 'read',
+      logStart: 0,
+      run: { positions: [{ base: 1 }] },
+    });
     expect(await rig.stage.wait(searching)).toMatchObject({ offset: 0 });
   }));
 
 it('only the leader serves the store, and it redirects only what followers have', () =>
-  withTier({ settings: ['replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector'] }, async (rig) => {
-    const reader = await trimmed(rig);
-    const leader = rig.leaderNode();
-    const follower = (leader % 3) + 1;
-    const rackId = 'near';
-    await rig.stage.wait(rig.cluster.stop(follower));
-    expect(rig.cluster.configure(follower, [`rack=${rackId}`])).toBeNull();
-    await rig.cluster.startAll();
-    await rig.until('a whole ISR', () => rig.cluster.record('t', 0).isr.length === 3);
-    await rig.cluster.run(500);
-    const at = async (node, offset) => (await reader.fetch([['t', offset]], { node, rackId }))[0];
-    expect(await at(leader, 19)).toMatchObject({ preferredReadReplica: follower });
-    expect(await at(follower, 19)).toMatchObject({ bases: [19], logStartOffset: 0 });
-    expect(await at(leader, 0)).toMatchObject({ preferredReadReplica: -1, bases: [0, 1, 2] });
-    expect(await at(follower, 0)).toMatchObject({ error: 'NOT_LEADER_OR_FOLLOWER' });
-    // Its metadata does not show the tier yet.
-    rig.cluster.replica(follower, 't', 0).setTier(null);
-    expect(await at(follower, 0)).toMatchObject({ error: 'NOT_LEADER_OR_FOLLOWER' });
-  }));
+  withTier(
+    { settings: ['replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector'] },
+    async (rig) => {
+      const reader = await trimmed(rig);
+      const leader = rig.leaderNode();
+      const follower = (leader % 3) + 1;
+      const rackId = 'near';
+      await rig.stage.wait(rig.cluster.stop(follower));
+      expect(rig.cluster.configure(follower, [`rack=${rackId}`])).toBeNull();
+      await rig.cluster.startAll();
+      await rig.until('a whole ISR', () => rig.cluster.record('t', 0).isr.length === 3);
+      await rig.cluster.run(500);
+      const at = async (node, offset) => (await reader.fetch([['t', offset]], { node, rackId }))[0];
+      expect(await at(leader, 19)).toMatchObject({ preferredReadReplica: follower });
+      expect(await at(follower, 19)).toMatchObject({ bases: [19], logStartOffset: 0 });
+      expect(await at(leader, 0)).toMatchObject({ preferredReadReplica: -1, bases: [0, 1, 2] });
+      expect(await at(follower, 0)).toMatchObject({ error: 'NOT_LEADER_OR_FOLLOWER' });
+      // Its metadata does not show the tier yet.
+      rig.cluster.replica(follower, 't', 0).setTier(null);
+      expect(await at(follower, 0)).toMatchObject({ error: 'NOT_LEADER_OR_FOLLOWER' });
+    },
+  ));
 
 it('a mirror does not take a download for proof that its last batch is gone', () =>
   withTier({ nodes: 1 }, async (rig) => {
@@ -191,7 +215,7 @@ it('a consumer of more partitions than the cache has chunks downloads each chunk
     };
     const assignments = partitions.map((partition) => ({ topic: 't', partition, from: 'earliest' }));
     const consumer = new Consumer(clientOf(rig.stage), { assignments, partitionBytesMax: 200 });
-    for (let count = 0; count < 14 * partitions.length; )
+    for (let count = 0; count < 14 * partitions.length;)
       for (const { records } of await rig.stage.wait(consumer.poll())) count += records.length;
     expect(downloads.length).toBeGreaterThanOrEqual(4 * partitions.length);
     expect(downloads).toHaveLength(new Set(downloads).size);

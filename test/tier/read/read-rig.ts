@@ -38,7 +38,12 @@ export class Reader {
     this.sessionId = response.sessionId;
     return response.responses
       .flatMap(({ partitions }) => partitions)
-      .map((each) => ({ ...each, error: nameOf(each.errorCode), bases: basesOf(each.records), tookMs: clock.now() - began }));
+      .map((each) => ({
+        ...each,
+        error: nameOf(each.errorCode),
+        bases: basesOf(each.records),
+        tookMs: clock.now() - began,
+      }));
   }
 
   async offset(name, timestamp, { node = 1, isolationLevel = 0 } = {}) {

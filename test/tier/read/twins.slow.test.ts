@@ -54,7 +54,12 @@ async function write(rig) {
     await cluster.startAll();
   }
   await produce(8);
-  await stage.wait(deleteRecords(clientOf(stage), TWINS.map((topic) => ({ topic, partition: 0, offset: LOG_START }))));
+  await stage.wait(
+    deleteRecords(
+      clientOf(stage),
+      TWINS.map((topic) => ({ topic, partition: 0, offset: LOG_START })),
+    ),
+  );
   await rig.untilTrimmed(rig.leader('tiered').logEnd - 7, 'tiered');
   return [...times, now() + 3_600_000];
 }
@@ -63,8 +68,12 @@ async function write(rig) {
 async function fetchAll(reader, topic, from, end, fields, partitionMaxBytes) {
   const kept = [];
   for (let [at, lastFetchedEpoch, epoch] = [from, -1, 0]; at < end; epoch += 1) {
-    const session = fields.sessionEpoch === undefined ? {} : { sessionId: epoch === 0 ? 0 : reader.sessionId, sessionEpoch: epoch };
-    const [read] = await reader.fetch([[topic, at, { lastFetchedEpoch, partitionMaxBytes }]], { ...fields, ...session });
+    const session =
+      fields.sessionEpoch === undefined ? {} : { sessionId: epoch === 0 ? 0 : reader.sessionId, sessionEpoch: epoch };
+    const [read] = await reader.fetch([[topic, at, { lastFetchedEpoch, partitionMaxBytes }]], {
+      ...fields,
+      ...session,
+    });
     expect(read).toMatchObject({ error: 'ok', logStartOffset: LOG_START, highWatermark: end, lastStableOffset: end });
     expect(read.bases).not.toEqual([]);
     const [records, aborted] = [Buffer.from(read.records), new AbortedBatches(read.abortedTransactions ?? [])];
@@ -85,14 +94,27 @@ it('no reader can tell the tiers apart', () =>
     const tiering = { 'remote.storage.enable': 'true', ...TRIMMED };
     const admin = new AdminClient(clientOf(stage));
     const configure = (kind, name, configs) =>
-      stage.wait(admin.alterConfigs({ kind, name }, Object.entries(configs).map(([key, value]) => ({ key, value }))));
+      stage.wait(
+        admin.alterConfigs(
+          { kind, name },
+          Object.entries(configs).map(([key, value]) => ({ key, value })),
+        ),
+      );
     for (const topic of TWINS) {
       await story.connect().queue(topic, { 'x-queue-type': 'stream' });
-      await configure('topic', topic, { ...SMALL_SEGMENTS, 'message.timestamp.type': 'CreateTime', ...(topic === 'tiered' && tiering) });
+      await configure('topic', topic, {
+        ...SMALL_SEGMENTS,
+        'message.timestamp.type': 'CreateTime',
+        ...(topic === 'tiered' && tiering),
+      });
     }
     const times = await write(rig);
     const { logEnd: end, localStart } = rig.leader('tiered');
-    expect([localStart > end - 8, rig.tier('tiered').ranges.length > 3, rig.leader('plain').localStart]).toEqual([true, true, LOG_START]);
+    expect([localStart > end - 8, rig.tier('tiered').ranges.length > 3, rig.leader('plain').localStart]).toEqual([
+      true,
+      true,
+      LOG_START,
+    ]);
     const same = async (what, read) => {
       const plain = await read('plain');
       expect(await read('tiered'), what).toEqual(plain);
@@ -101,8 +123,16 @@ it('no reader can tell the tiers apart', () =>
     const reader = new Reader(rig);
 
     const all = await same('fetch', (topic) => fetchAll(reader, topic, LOG_START, end, { sessionEpoch: 0 }, 1 << 20));
-    for (const [from, bytes] of [[LOG_START, 1], [LOG_START, 1 << 20], [7, 400], [15, 400], [16, 1 << 20]]) {
-      const committed = await same('committed', (topic) => fetchAll(reader, topic, from, end, { isolationLevel: 1 }, bytes));
+    for (const [from, bytes] of [
+      [LOG_START, 1],
+      [LOG_START, 1 << 20],
+      [7, 400],
+      [15, 400],
+      [16, 1 << 20],
+    ]) {
+      const committed = await same('committed', (topic) =>
+        fetchAll(reader, topic, from, end, { isolationLevel: 1 }, bytes),
+      );
       expect(committed.length).toBeLessThanOrEqual(all.length - 4);
     }
     const terms = [...new Set(all.map((batch) => Number(batch.split('@')[1])))];
@@ -121,11 +151,20 @@ it('no reader can tell the tiers apart', () =>
 
     for (const time of [...times, -1, -2, -3])
       await same(`offset at ${time}`, async (topic) => ({ ...(await reader.offset(topic, time)), timestamp: null }));
-    expect(await same('largest time', (topic) => reader.offset(topic, -3))).toMatchObject({ offset: 4, timestamp: times[5] });
+    expect(await same('largest time', (topic) => reader.offset(topic, -3))).toMatchObject({
+      offset: 4,
+      timestamp: times[5],
+    });
     await rig.untilUploaded(end, 'tiered');
-    const bounds = async (topic) => [await reader.offset(topic, -4), await reader.offset(topic, -5), await reader.offset(topic, -6)];
+    const bounds = async (topic) => [
+      await reader.offset(topic, -4),
+      await reader.offset(topic, -5),
+      await reader.offset(topic, -6),
+    ];
     expect((await bounds('plain')).map(({ offset }) => offset)).toEqual([LOG_START, -1, -1]);
-    expect(await bounds('tiered')).toMatchObject([localStart, end - 1, end].map((offset) => ({ offset, leaderEpoch: terms[2] })));
+    expect(await bounds('tiered')).toMatchObject(
+      [localStart, end - 1, end].map((offset) => ({ offset, leaderEpoch: terms[2] })),
+    );
 
     const committed = await same('consumer', (topic) => committedRecords(stage, topic));
     await same('share group', async (topic) => {
@@ -155,7 +194,7 @@ it('no reader can tell the tiers apart', () =>
     const rocket = await stage.wait(RemotingClient.connect(cluster.clientPorts().network, 'node1', 9876));
     await same('pull', async (topic) => {
       const bodies = [];
-      for (let from = 0; from < end; ) {
+      for (let from = 0; from < end;) {
         const pulled = await stage.wait(rocket.pull(topic, from));
         bodies.push(...pulled.bodies);
         from = pulled.next;
@@ -174,7 +213,12 @@ it('no reader can tell the tiers apart', () =>
       });
 
     const groups = new GroupAdmin(clientOf(stage));
-    await stage.wait(groups.commit('late', TWINS.map((topic) => ({ topic, partition: 0, offset: 9, metadata: '' }))));
+    await stage.wait(
+      groups.commit(
+        'late',
+        TWINS.map((topic) => ({ topic, partition: 0, offset: 9, metadata: '' })),
+      ),
+    );
     const lags = await stage.wait(groupLag(clientOf(stage), { group: 'late', members: [] }));
     expect(lags.map(({ lag, lagSeconds }) => [lag, lagSeconds > 50])).toEqual(TWINS.map(() => [end - 9, true]));
 
@@ -187,7 +231,11 @@ it('no reader can tell the tiers apart', () =>
 
     const backup = await Backup.of(stage);
     const copies = TWINS.map((name) => backup.manifest.partitions.find(({ topic }) => topic === name));
-    const layout = ({ start, end: copied, chunks }) => [start, copied, chunks.map((chunk) => [chunk.start, chunk.bytes])];
+    const layout = ({ start, end: copied, chunks }) => [
+      start,
+      copied,
+      chunks.map((chunk) => [chunk.start, chunk.bytes]),
+    ];
     expect(layout(copies[1])).toEqual(layout(copies[0]));
     for (const topic of TWINS) await rig.produce(20, topic);
     await rig.untilTrimmed(rig.leader('tiered').logEnd - 7, 'tiered');

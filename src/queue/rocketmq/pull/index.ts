@@ -109,10 +109,7 @@ async function search(
   const [first, last] = [await atTime(partition, request.begin), await atTime(partition, request.end + 1)];
   if (first.kind === 'error') return first;
   if (last.kind === 'error') return last;
-  const recordBytes = Math.max(
-    1,
-    partition.totalBytes / Math.max(1, partition.logEnd - partition.firstOffset),
-  );
+  const recordBytes = Math.max(1, partition.totalBytes / Math.max(1, partition.logEnd - partition.firstOffset));
   const wanted = Buffer.from(request.key);
   const found: StoredMessage[] = [];
   let foundBytes = 0;
