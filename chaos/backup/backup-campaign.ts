@@ -19,6 +19,7 @@ import { Recorder } from '../report/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
 import type { Decision } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
+import { tieredOptions } from '../tier/index.ts';
 import { Stage, violated } from '../workload/index.ts';
 import { BackupOperator, expectedFailure } from './backup-operator.ts';
 import type { TakenBackup } from './check-backup.ts';
@@ -84,6 +85,7 @@ export async function backupCampaign({
       seed,
       nodes: shape.backups.targetNodes,
       segmentBytes,
+      ...tieredOptions(shape.tiering, 'target'),
       beside: { world, name: 'target' },
     });
     try {
@@ -104,7 +106,7 @@ export async function backupCampaign({
   }
   if (failure === null && shape.backups.salvages) {
     const { segmentBytes } = shape.workload;
-    const target = new Stage({ seed, nodes: 1, segmentBytes, beside: { world, name: 'salvage' } });
+    const target = new Stage({ seed, nodes: 1, segmentBytes, ...tieredOptions(shape.tiering, 'salvage'), beside: { world, name: 'salvage' } });
     try {
       await checkSalvage({ source, target, operator, reach }, operator.toSalvage());
     } catch (error) {

@@ -2,6 +2,7 @@
 import type { Random } from '../../raft/index.ts';
 import { drawShape, smallerShapes } from '../nemesis/index.ts';
 import type { CampaignShape, FixedShape } from '../nemesis/index.ts';
+import { sometimesTiering } from '../tier/index.ts';
 import { NEVER_MS } from '../workload/index.ts';
 
 export interface BackupPlan {
@@ -79,10 +80,8 @@ function drawWork(random: Random): NonNullable<FixedShape['workload']> {
   };
 }
 
-export function drawBackupShape(
-  random: Random,
-  { backups, faults, nodes, ...fixed }: FixedBackupShape = {},
-): BackupShape {
+export function drawBackupShape(random: Random, asked: FixedBackupShape = {}): BackupShape {
+  const { backups, faults, nodes, ...fixed } = asked;
   const drawn = oneOf(random.fork('clients'), 'queues', 'queues', 'queues', 'transactions', 'adapters', 'jobs');
   const hasAdapters = fixed.adapters === undefined ? drawn === 'adapters' || drawn === 'jobs' : fixed.adapters !== null;
   const campaign = drawShape(random.fork('campaign'), {
@@ -95,6 +94,7 @@ export function drawBackupShape(
       leftOut: 'nobody',
       ...fixed,
       workload: { ...(!hasAdapters && drawWork(random.fork('work'))), ...fixed.workload },
+      tiering: hasAdapters ? null : sometimesTiering(random.fork('tiering'), asked),
       // A blackout may lose records, and a backup is compared with all that was committed.
       adapters: hasAdapters ? { blackout: false, ...fixed.adapters } : null,
     },

@@ -11,6 +11,7 @@
  */
 import { groupId, includesVoter, isUpToDate, lastPosition, METADATA_GROUP, votersOf } from '../../raft/index.ts';
 import type { TermStart } from '../../raft/index.ts';
+import { partitionTier } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
 import type { Partition, PartitionId } from '../../src/partition/index.ts';
@@ -338,6 +339,12 @@ export class Invariants {
     return log.logEnd < (this.#committed.of(group)?.end ?? 0);
   }
 
+  /** As far as the replica's node knows. The metadata then has the log start, and T1 checks the trim. */
+  #isTiered({ topicId, index }: PartitionId, { core }: Replica): boolean {
+    const image = this.#cluster.node(core.config.self.node)?.node.image();
+    return image !== undefined && partitionTier(image, topicId, index) !== null;
+  }
+
   #listenToLog(id: PartitionId, replica: Replica, seen: Seen): void {
     const { log, group } = replica;
     const persist = log.persist.bind(log);
@@ -349,7 +356,7 @@ export class Invariants {
           'R8',
           `a replica of ${seen.name} was truncated to ${change.truncateTo}, below the committed offset ${seen.highWatermark}`,
         );
-      if (change.logStart !== null && replica.leads)
+      if (change.logStart !== null && replica.leads && !this.#isTiered(id, replica))
         this.onLogStart?.(id, change.logStart, bytesFrom(log, change.logStart));
       let end = change.reset?.end ?? Math.min(log.logEnd, change.truncateTo ?? log.logEnd);
       for (const { position, bytes } of change.append) {

@@ -3,7 +3,7 @@
  * budget too.
  *
  * Before a node deletes, renames, truncates or overwrites a file, this notes the records in it. After the event, each must still be on
- * some disk. Recovery truncates segments and replays the journal, so a copy in a journal counts until its node has had time for that.
+ * some disk or in the store. Recovery truncates segments and replays the journal, so a copy in a journal counts until its node has had time for that.
  * So does the batch from which an unfinished rewrite had restored a header.
  */
 import { UNCOVERED_BYTES } from '../../storage/segment/batch-header.ts';
@@ -14,6 +14,7 @@ import type { DiskOperation, SimDisk } from '../sim/index.ts';
 import { violated } from '../workload/history.ts';
 import { RecordLedger } from './record-ledger.ts';
 import type { LedgerRecord, PartitionLedger } from './record-ledger.ts';
+import { recordsInStore } from './store-copies.ts';
 import { copiesInFile, copiesOnDisk, LOGS, recordsOf } from './stored-copies.ts';
 
 const POLL_MS = 50;
@@ -66,10 +67,10 @@ export class LastCopies {
     const { world } = this.#cluster;
     for (const node of this.#cluster.numbers())
       this.#disk(node).beforeDestroy = (operation, path) => this.#note(node, operation, path);
+    this.ledger.watch();
     const before = world.afterEvent;
     world.afterEvent = (machine) => {
       before?.(machine);
-      this.ledger.afterEvent(this.#cluster.numberOn(machine));
       if (this.#removals.length > 0) for (const removal of this.#removals.splice(0)) this.#judge(removal);
       if (this.#suspects.length === 0 || world.now() < this.#pollAt) return;
       this.#pollAt = world.now() + POLL_MS;
@@ -86,7 +87,9 @@ export class LastCopies {
       const stored = recordsOf(copiesOnDisk(this.#disk(node), ledger));
       missing = missing.filter((record) => !stored.has(record));
     }
-    return missing;
+    if (missing.length === 0) return missing;
+    const uploaded = recordsInStore(this.#cluster, this.ledger.image, ledger);
+    return missing.filter((record) => !uploaded.has(record));
   }
 
   #note(node: number, operation: DiskOperation, target: string): void {

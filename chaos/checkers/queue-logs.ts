@@ -96,13 +96,14 @@ export class QueueLogs {
   }
 
   /** After a step of a replica. */
-  check({ id, replica, failed }: Partition, commits: CommittedLogs): void {
+  check({ id, replica, failed, tier }: Partition, commits: CommittedLogs): void {
     const log = this.log(id.topic, id.index);
     const committed = log === null ? null : commits.of(replica.group);
     if (log === null || committed === null) return;
     for (const [base, batch] of log.batches.take(committed)) this.#replay(log, base, batch);
-    if (failed !== null || replica.log.logStart <= log.start) return;
-    log.start = replica.log.logStart;
+    const start = tier?.logStart ?? replica.log.logStart;
+    if (failed !== null || start <= log.start) return;
+    log.start = start;
     this.reached.add('queue-reclaimed');
     for (const { name, state, location } of log.ledger?.unfinished ?? [])
       if (location < log.start)

@@ -6,6 +6,7 @@
  */
 import { offset as toOffset, termBefore } from '../../raft/index.ts';
 import type { BatchPosition } from '../../raft/index.ts';
+import { partitionTier, tierChanges } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import type { Partition, PartitionId } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
@@ -19,6 +20,7 @@ import {
 } from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
+import type { LogChange } from '../../storage/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 
 const RECORD_BYTES = 1 << 24;
@@ -80,6 +82,10 @@ export class PartitionLedger {
   /** In the order of their commits. */
   readonly committed: LedgerBatch[] = [];
   isCompacted = false;
+  /** The records below it are released. */
+  logStart = 0;
+  /** The highest offset to which a leader has trimmed its disk. Only in a tiered topic can it exceed the log start. */
+  localStart = 0;
   /** By `term@base`. */
   readonly #batches = new Map<string, LedgerBatch>();
   readonly #uncommitted = new Set<LedgerBatch>();
@@ -142,8 +148,14 @@ export class PartitionLedger {
     return batch;
   }
 
-  /** A leader deletes the records below `start`. D1 checks that it may. */
+  /** Of the batches that end above `start`, committed or not. */
+  bytesFrom(start: number): number {
+    return [...this.#batches.values()].reduce((sum, { end, bytes }) => (end > start ? sum + bytes.length : sum), 0);
+  }
+
+  /** A leader or the metadata deletes the records below `start`. D1 checks that it may. */
   onLogStart(start: number): void {
+    this.logStart = Math.max(this.logStart, start);
     for (const { state, records } of this.#batches.values())
       if (state !== 'orphan') for (const record of records) record.isReleased ||= record.offset < start;
   }
@@ -198,6 +210,8 @@ interface Followed {
 export class RecordLedger {
   /** The newest metadata that any node has applied. */
   image: MetadataImage | null = null;
+  /** Called before a replica changes its log. */
+  onChange: ((node: number, partition: Partition, change: LogChange) => void) | null = null;
   readonly #cluster: SimCluster;
   /** By group. */
   readonly #partitions = new Map<string, PartitionLedger>();
@@ -212,10 +226,54 @@ export class RecordLedger {
     return [...this.#partitions.values()].filter(({ id }) => this.image?.topicsById.has(id.topicId));
   }
 
-  afterEvent(number: number): void {
+  /** Null if the topic does not exist. */
+  partition(topicId: string, index: number): PartitionLedger | null {
+    const topic = this.image?.topicsById.get(topicId)?.name;
+    return topic === undefined ? null : this.#ledgerOf({ topic, topicId, index });
+  }
+
+  /** Call it before the nodes start. */
+  watch(): this {
+    const { world } = this.#cluster;
+    const before = world.afterEvent;
+    world.afterEvent = (machine) => {
+      before?.(machine);
+      this.#afterEvent(this.#cluster.numberOn(machine));
+    };
+    return this;
+  }
+
+  #ledgerOf(id: PartitionId): PartitionLedger {
+    const group = `${id.topicId}:${id.index}`;
+    const ledger = this.#partitions.get(group) ?? new PartitionLedger(id);
+    this.#partitions.set(group, ledger);
+    return ledger;
+  }
+
+  /** The metadata has the log start of a tiered topic. Turning tiering off gives up what has left the disks. */
+  #noteImage(image: MetadataImage): void {
+    const changes = tierChanges(this.image, image);
+    this.image = image;
+    for (const { before, after } of changes) {
+      const { topicId = '', partition = 0 } = after ?? before ?? {};
+      const ledger = this.partition(topicId, partition);
+      if (before != null && before.tierId !== after?.tierId) ledger?.onLogStart(ledger.localStart);
+      if (ledger !== null && after != null && after.logStart > ledger.logStart) ledger.onLogStart(after.logStart);
+    }
+  }
+
+  #noteTrim(number: number, ledger: PartitionLedger, start: number): void {
+    const [own, newest] = [this.#cluster.node(number)?.node.image(), this.image].map(
+      (image) => image && partitionTier(image, ledger.id.topicId, ledger.id.index)?.tierId,
+    );
+    ledger.localStart = Math.max(ledger.localStart, start);
+    if (own === undefined || own !== newest) ledger.onLogStart(start);
+  }
+
+  #afterEvent(number: number): void {
     const node = this.#cluster.node(number)?.node;
     if (node === undefined) return;
-    if (node.image().end >= (this.image?.end ?? 0)) this.image = node.image();
+    if (node.image() !== this.image && node.image().end >= (this.image?.end ?? 0)) this.#noteImage(node.image());
     for (const partition of node.hosting.all()) {
       if (partition.failed !== null) continue;
       const { replica } = partition;
@@ -229,15 +287,16 @@ export class RecordLedger {
     }
   }
 
-  #follow(number: number, { id, replica }: Partition): Followed {
-    const { log, group } = replica;
-    const ledger = this.#partitions.get(group) ?? new PartitionLedger(id);
-    this.#partitions.set(group, ledger);
+  #follow(number: number, partition: Partition): Followed {
+    const { id, replica } = partition;
+    const { log } = replica;
+    const ledger = this.#ledgerOf(id);
     const persist = log.persist.bind(log);
     log.persist = (change, done) => {
       const batches = change.append.flatMap(({ position, bytes }) => ledger.onAppend(number, position, bytes) ?? []);
       for (const { pending } of batches) pending.add(number);
-      if (change.logStart !== null && replica.leads) ledger.onLogStart(change.logStart);
+      if (change.logStart !== null && replica.leads) this.#noteTrim(number, ledger, change.logStart);
+      this.onChange?.(number, partition, change);
       persist(change, () => {
         for (const { pending } of batches) pending.delete(number);
         done();

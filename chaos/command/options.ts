@@ -17,6 +17,7 @@ import { invalidRegionsShape, REGIONS_NODES_MIN } from '../regions/index.ts';
 import type { RegionsShape } from '../regions/index.ts';
 import { OWN_PROFILES, ownProfile } from '../seed.ts';
 import type { AnyShape, OwnProfile, OwnShape, SeedShape } from '../seed.ts';
+import { drawTiering } from '../tier/index.ts';
 import { invalidYearShape } from '../year/index.ts';
 import type { YearShape } from '../year/index.ts';
 
@@ -191,6 +192,7 @@ function readCampaignShape(text: string): FixedShape {
   checkNames('workload parameter', Object.keys(shape.workload ?? {}), Object.keys(workload));
   checkNames('queue parameter', Object.keys(shape.workload?.queues ?? {}), Object.keys(workload.queues ?? {}));
   checkNames('adapter parameter', Object.keys(shape.adapters ?? {}), Object.keys(drawAdapters(seededRandom('known'))));
+  checkNames('tiering parameter', Object.keys(shape.tiering ?? {}), Object.keys(drawTiering(seededRandom('known'))));
   checkNames('scenario', shape.adapters?.scenarios ?? [], SCENARIO_NAMES);
   checkNames('size', Object.keys(shape.sizes ?? {}), SIZE_NAMES);
   for (const [name, bytes] of Object.entries(shape.sizes ?? {}))

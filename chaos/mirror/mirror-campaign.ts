@@ -20,6 +20,7 @@ import type { NodeRecorder } from '../report/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
+import { tieredOptions, Tiering } from '../tier/index.ts';
 import { Stage, startWorkload, violated } from '../workload/index.ts';
 import { Audit, leaderOf, userPartitions } from './audit.ts';
 import { MIRROR_FAULTS } from './faults.ts';
@@ -68,6 +69,7 @@ class MirrorRun {
   }[];
   readonly #operator: KafkaClient;
   readonly #mirrors: MirrorAdmin;
+  readonly #tiering: Tiering | null;
   readonly #clients: TargetClients;
   readonly #failed = new Set<string>();
 
@@ -78,7 +80,10 @@ class MirrorRun {
     const settings = compacted === null ? [] : ['tail.max.bytes=0'];
     const common = { seed, segmentBytes };
     this.shape = shape;
-    this.source = new Stage({ ...common, nodes: shape.sourceNodes, settings: [...settings, 'flush=always'] });
+    const tiered = tieredOptions(shape.tiering);
+    const sourceSettings = [...settings, 'flush=always', ...tiered.settings];
+    this.source = new Stage({ ...common, nodes: shape.sourceNodes, settings: sourceSettings, sizes: tiered.sizes });
+    this.#tiering = shape.tiering && new Tiering(this.source, shape.tiering);
     const beside = { world: this.source.cluster.world, name: 'target' };
     this.target = new Stage({ ...common, nodes: shape.nodes, settings: [...settings, `flush=${shape.flush}`], beside });
     this.schedule = new Schedule(this.source.cluster);
@@ -127,6 +132,7 @@ class MirrorRun {
     const backoff = { key: 'log.cleaner.backoff.ms', value: '500' };
     await target.wait(target.admin.alterConfigs({ kind: 'broker', node: null }, [backoff]));
     await startWorkload(source, shape.workload);
+    await this.#tiering?.start();
     const changes = new SourceChanges(source.cluster, shape.recreates);
     await source.wait(changes.prepare());
     await source.cluster.run(shape.headStartMs);

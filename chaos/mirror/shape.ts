@@ -1,6 +1,8 @@
 /** What a seed of the `mirror` profile decides before anything happens. */
 import type { Random } from '../../raft/index.ts';
 import type { FlushPolicy } from '../../storage/index.ts';
+import { sometimesTiering } from '../tier/index.ts';
+import type { TieringShape } from '../tier/index.ts';
 import { drawWorkload, lessWork, NEVER_MS, segmentFor } from '../workload/index.ts';
 import type { WorkloadShape } from '../workload/index.ts';
 import { LINK_FAULT_NAMES, MIRROR_FAULT_NAMES } from './faults.ts';
@@ -15,6 +17,8 @@ export interface MirrorShape {
   readonly flush: FlushPolicy;
   /** On the source. The fields that are not given are drawn. */
   readonly workload: Partial<WorkloadShape>;
+  /** Of the source. Null or absent: it has no store. */
+  readonly tiering?: Partial<TieringShape> | null;
   /** How long the source is in use before the mirror is created. */
   readonly headStartMs: number;
   /** A source topic is deleted and created again. */
@@ -38,6 +42,7 @@ export interface MirrorShape {
 
 export interface DrawnMirrorShape extends MirrorShape {
   readonly workload: WorkloadShape;
+  readonly tiering: TieringShape | null;
 }
 
 function oneOf<T>(random: Random, first: T, ...others: readonly T[]): T {
@@ -84,6 +89,7 @@ export function drawMirrorShape(random: Random, fixed: Partial<MirrorShape> = {}
     oneOf<MirrorFaultName>(random, 'kill-leader', 'kill-controller'),
     oneOf(random, 'sever', ...LINK_FAULT_NAMES),
   ];
+  const tiering = sometimesTiering(random.fork('tiering'), fixed);
   return {
     profile: 'mirror',
     nodes: oneOf(random, 3, 3, 3, 1),
@@ -98,6 +104,8 @@ export function drawMirrorShape(random: Random, fixed: Partial<MirrorShape> = {}
     milliseconds: 3000 + random.below(6000),
     promotionMs: oneOf(random, 0, 500, 2000),
     ...fixed,
+    // The source's own changes stand in for the churned topic, which would stop the mirror.
+    tiering: tiering && { ...tiering, churn: false, lateSharer: false, restores: false },
     workload: drawSourceWorkload(random.fork('workload'), fixed.sourceNodes ?? sourceNodes, fixed.workload ?? {}),
   };
 }

@@ -72,6 +72,10 @@ export class Budget {
     );
   }
 
+  isFragile(topic: string): boolean {
+    return this.#options.fragile.has(topic);
+  }
+
   /** Whether it may hold a vote in any group. */
   mayVote(node: number): boolean {
     return node <= this.#options.voters || this.#addedVoters.has(node) || this.votesInTopics(node);

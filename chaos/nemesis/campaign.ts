@@ -17,6 +17,7 @@ import type { Expectations, LoudOutcome, Recovery } from '../checkers/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision, Misfit } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
+import { tieredOptions, Tiering } from '../tier/index.ts';
 import { serveHttp } from '../wire/index.ts';
 import { acceptLosses, Stage, startUpgrader, startWorkload } from '../workload/index.ts';
 import { endAdapters } from './adapter-endings.ts';
@@ -100,6 +101,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const schedule = new Schedule(cluster);
   const beyond = isBeyond(shape.profile);
   if (beyond || shape.profile === 'disk') new LastCopies(cluster).watch();
+  const tiering = shape.tiering ? new Tiering(stage, shape.tiering) : null;
   const budget = new Budget(cluster, { ...shape, fragile: history.fragile, beyond });
   const nemesis = new Nemesis({ cluster, shape, faults: FAULTS, random: draw.fork('faults'), budget, schedule });
   let recovery: Recovery | null = null;
@@ -108,7 +110,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   let failure: Failure | null = null;
   try {
     let declared = beyond ? watchDeclared(stage) : null;
-    const clients = await run(stage, shape, schedule, () => {
+    const clients = await run({ stage, shape, schedule, tiering }, () => {
       if (options.decisions === undefined) nemesis.begin();
       else schedule.replay(options.decisions);
       return () => {
@@ -129,7 +131,10 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
     if (declared === null) {
       await prepareEnd(stage, shape, schedule);
       await leaveOut(stage, shape, draw.fork('left out'));
-      recovery = await stage.end(expectations(stage, shape), () => runEpilogues(stage, shape, budget, draw));
+      recovery = await stage.end(expectations(stage, shape), async () => {
+        await tiering?.audit();
+        await runEpilogues(stage, shape, budget, draw);
+      });
       if (mayLoseMetadata(shape) && draw.fork('loses metadata').below(4) === 0)
         await loseMetadata(stage, draw.fork('lost metadata'));
     } else loud = await endBeyond(stage, declared);
@@ -168,9 +173,12 @@ export async function passingCampaign(options: CampaignOptions): Promise<Campaig
 }
 
 export function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
-  const { nodes, voters, sizes, adapters, workload } = shape;
+  const { nodes, voters, adapters, tiering, workload } = shape;
+  const tiered = tieredOptions(tiering);
+  const sizes = { ...shape.sizes, ...tiered.sizes };
   const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters ? adapterSettings(adapters) : [])];
   if (typeof shape.upgradeAt === 'number') settings.push(`feature.level.initial=${FLOOR_LEVEL}`);
+  settings.push(...tiered.settings);
   const { segmentBytes } = workload;
   const stage = new Stage({
     seed,
@@ -193,11 +201,16 @@ export function stageOf(seed: string, shape: CampaignShape, record: boolean): St
   return stage;
 }
 
+interface RunParts {
+  readonly stage: Stage;
+  readonly shape: CampaignShape;
+  readonly schedule: Schedule;
+  readonly tiering: Tiering | null;
+}
+
 /** @param begin begins the faults; the answer ends them, and says who is to stay dead */
 async function run(
-  stage: Stage,
-  shape: CampaignShape,
-  schedule: Schedule,
+  { stage, shape, schedule, tiering }: RunParts,
   begin: () => () => readonly number[],
 ): Promise<AdapterWorkload | null> {
   const { cluster } = stage;
@@ -209,6 +222,7 @@ async function run(
     );
   }
   const workload = await startWorkload(stage, shape.workload, shape.storms, shape.adapters ? ADAPTER_TRAFFIC : 0);
+  await tiering?.start();
   if (typeof shape.upgradeAt === 'number') stage.workers.push(startUpgrader(cluster, shape.upgradeAt));
   const adapters = shape.adapters ? new AdapterWorkload(stage, shape.adapters, schedule.decisions) : null;
   await adapters?.start();

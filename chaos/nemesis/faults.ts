@@ -20,6 +20,7 @@ import { QUEUE_FAULTS } from './queue-faults.ts';
 import { RECIPES } from './recipes.ts';
 import { VOTER_FAULTS } from './voter-faults.ts';
 import { ROLLBACK_FAULTS } from './rollback-faults.ts';
+import { STORE_FAULTS } from './store-faults.ts';
 
 export const FAMILIES = {
   recipes: { ...RECIPES, ...IN_SYNC_RECIPES },
@@ -34,6 +35,7 @@ export const FAMILIES = {
   voters: VOTER_FAULTS,
   machines: MACHINE_FAULTS,
   queues: QUEUE_FAULTS,
+  store: STORE_FAULTS,
 } as const;
 
 type Families = typeof FAMILIES;
@@ -55,6 +57,7 @@ export const FAULTS: Readonly<Record<FaultName, (context: FaultContext) => void>
   ...VOTER_FAULTS,
   ...MACHINE_FAULTS,
   ...QUEUE_FAULTS,
+  ...STORE_FAULTS,
 };
 
 export const FAULT_NAMES = Object.keys(FAULTS) as readonly FaultName[];

@@ -15,6 +15,7 @@
  * | queues       | the default faults, always with the queue workload                                                   |
  * | adapters     | always with the adapter workload; faults of processes, networks, disks and clocks                    |
  * | jobs         | like adapters, with only the scenarios of the job features                                           |
+ * | tiered       | the default faults and those of the store, always with tiered topics                                 |
  * | machines     | three machines of two workers: power losses take a machine, replicas move between its workers        |
  * | beyond       | more damage at once than the promise bears: nothing is lost in silence, and nobody is given wrong records |
  */
@@ -158,6 +159,7 @@ export const PROFILES = {
     beyond: true,
   },
   queues: { faults: ALL, always: [], workload: {} },
+  tiered: { faults: ALL, always: [], workload: {} },
   adapters: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
   jobs: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
   machines: {

@@ -12,6 +12,8 @@ import { drawAdapters } from '../adapters/index.ts';
 import type { AdapterShape } from '../adapters/index.ts';
 import { drawSizes } from '../cluster/index.ts';
 import type { Sizes } from '../cluster/index.ts';
+import { sometimesTiering, workWithTiering } from '../tier/index.ts';
+import type { TieringShape } from '../tier/index.ts';
 import { drawQueues, drawWorkload, segmentFor } from '../workload/index.ts';
 import type { QueueShape, WorkloadShape } from '../workload/index.ts';
 import { drawLeftOut } from './left-out.ts';
@@ -20,6 +22,7 @@ import { drawMishaps } from './disk-mishaps.ts';
 import type { Mishap } from './disk-mishaps.ts';
 import { PROFILES } from './profiles.ts';
 import type { ProfileName } from './profiles.ts';
+import { namesOf } from './faults.ts';
 import type { FaultName } from './faults.ts';
 
 /** Virtual milliseconds since the faults began; `until` is not part of it. */
@@ -47,6 +50,8 @@ export interface CampaignShape {
   readonly workload: WorkloadShape;
   /** Clients of the protocol adapters. Null or absent: none. */
   readonly adapters?: AdapterShape | null;
+  /** The workload's plain topics are tiered. Null or absent: the cluster has no store. */
+  readonly tiering?: TieringShape | null;
   /** Milliseconds that go by with each look at a node's clock; absent: none. */
   readonly creepMs?: number;
   /** Drawn from in storms; none: nothing is done to the cluster. */
@@ -76,7 +81,8 @@ export interface CampaignShape {
 }
 
 /** What is not to be drawn. */
-export type FixedShape = Partial<Omit<CampaignShape, 'workload' | 'adapters'>> & {
+export type FixedShape = Partial<Omit<CampaignShape, 'workload' | 'adapters' | 'tiering'>> & {
+  readonly tiering?: Partial<TieringShape> | null;
   readonly adapters?: Partial<AdapterShape> | null;
   readonly workload?: Partial<Omit<WorkloadShape, 'queues'>> & { readonly queues?: Partial<QueueShape> | null };
 };
@@ -115,6 +121,23 @@ function withCommitFaults(
 ): readonly FaultName[] {
   if (adapters?.scenarios.includes('transfers') !== true || profile === 'upgrade') return swarm;
   return [...swarm, ...swarm.filter((_name, at) => at % 2 === 0).map(() => 'fail-in-commit' as const)];
+}
+
+/** About a third of the draws are aimed at the store, or half where an unclean election can be arranged. */
+function withStoreFaults(random: Random, swarm: readonly FaultName[], { fragile }: WorkloadShape): readonly FaultName[] {
+  const all = namesOf('store').filter((name) => name !== 'stale-successor');
+  const own = [...all.filter(() => random.below(3) === 0), oneOf(random, 'store-forgets', ...all)];
+  const count = Math.ceil(swarm.length / 2);
+  const unclean = Array.from({ length: fragile?.unclean === true ? count : 0 }, () => 'stale-successor' as const);
+  return [...swarm, ...Array.from({ length: Math.ceil(count / own.length) }, () => own).flat(), ...unclean];
+}
+
+/** A quarter of the default seeds without adapters. */
+function tieringOf(random: Random, options: ShapeOptions, hasAdapters: boolean): TieringShape | null {
+  const { profile = 'default', faults, shape = {} } = options;
+  if ((shape.profile ?? profile) === 'tiered') return sometimesTiering(random, { tiering: {}, ...shape });
+  const mayDraw = profile === 'default' && !hasAdapters && faults === undefined && shape.profile === undefined;
+  return mayDraw || shape.tiering ? sometimesTiering(random, shape) : null;
 }
 
 function drawNodes(random: Random): { readonly nodes: number; readonly voters: number } {
@@ -243,13 +266,15 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const options = asked.profile === 'basic' ? withBasicDefaults(asked) : asked;
   const { profile = 'default', shape = {}, milliseconds } = options;
   const { nodes, voters, workers, machines } = clusterOf(random.fork('nodes'), options);
-  const { workload: { queues: _, ...fixed } = {}, adapters: fixedAdapters, ...rest } = shape;
+  const { workload: { queues: _, ...fixed } = {}, adapters: fixedAdapters, tiering: _tiering, ...rest } = shape;
   const drawsQueues = runsQueues(random.fork('runs queues'), options);
   const hasAdapters = runsAdapters(random.fork('runs adapters'), options, drawsQueues);
   const hasQueues = drawsQueues && (!hasAdapters || shape.workload?.queues !== undefined);
   const work = hasAdapters ? besideAdapters(random.fork('beside adapters'), machines) : PROFILES[profile].workload;
+  const tiering = tieringOf(random.fork('tiering'), options, hasAdapters);
   const plain = drawWorkload(random.fork('workload'), machines, {
     ...work,
+    ...(tiering && workWithTiering(random.fork('tiered work'), machines)),
     ...(workers > 1 && { moves: true }),
     ...fixed,
   });
@@ -258,12 +283,12 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const workload = hasQueues ? withQueues(random.fork('queues'), plain, shape, profile) : plain;
   const isCalm = workload.phases.kind === 'with-storms';
   const timeouts = shape.timeouts ?? (isCalm && (nodes > 3 || random.fork('timeouts').below(4) > 0) ? SLOW : 1);
-  const stormMs = milliseconds ?? (hasAdapters ? 1200 + random.fork('storms').below(1800) : null);
+  const stormMs = milliseconds ?? drawStormMs(random.fork('storms'), hasAdapters, tiering !== null);
   const time =
     stormMs === null ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload)) : oneStorm(stormMs);
   const onlyJobs = profile === 'jobs';
   const isChosen = onlyJobs || fixedAdapters?.scenarios !== undefined;
-  const mayUpgrade = shape.storms === undefined && (!hasQueues || profile === 'upgrade') && !isChosen;
+  const mayUpgrade = shape.storms === undefined && (!hasQueues || profile === 'upgrade') && !isChosen && !tiering;
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
   const adapters = hasAdapters
     ? {
@@ -274,13 +299,14 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
       }
     : null;
   const swarm = withCommitFaults(adapters, faultProfile, drawFaults(random.fork('faults'), PROFILES[faultProfile]));
+  const drawn = usesEngine ? withQueueFaults(random.fork('queue faults'), swarm) : swarm;
   const epilogues = drawEpilogues(random.fork('epilogues'), options, machines >= 3 && !hasAdapters);
   return {
     profile,
     flush: oneOf(random.fork('flush'), 'always', 'always', 'always', 'always', 'always', 'always', 'os', 'interval'),
     timeouts,
     settings: [...drawSettings(random.fork('settings'), workload), ...timeoutSettings(timeouts)],
-    faults: options.faults ?? (usesEngine ? withQueueFaults(random.fork('queue faults'), swarm) : swarm),
+    faults: options.faults ?? (tiering ? withStoreFaults(random.fork('store faults'), drawn, workload) : drawn),
     pace: drawPace(random.fork('pace')),
     // A replay of a build that did not know it had none.
     creepMs: shape.storms === undefined && random.fork('clocks').below(2) === 0 ? 0.002 : 0,
@@ -301,7 +327,14 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
     leftOut: hasAdapters ? 'nobody' : (shape.leftOut ?? drawLeftOut(random.fork('left out'), voters)),
     workload,
     adapters,
+    tiering,
   };
+}
+
+/** A record takes seconds to pass through the tier. Null: the storms are drawn. */
+function drawStormMs(random: Random, hasAdapters: boolean, hasTiering: boolean): number | null {
+  if (hasAdapters) return 1200 + random.below(1800);
+  return hasTiering ? 4000 + random.below(4000) : null;
 }
 
 /**
@@ -364,7 +397,7 @@ function runsQueues(random: Random, { profile = 'default', shape }: ShapeOptions
   if (shape?.storms !== undefined) return false;
   if (profile === 'queues') return true;
   return (
-    ['default', 'upgrade', 'machines'].includes(profile) &&
+    ['default', 'upgrade', 'machines', 'tiered'].includes(profile) &&
     typeof shape?.upgradeAt !== 'number' &&
     random.below(4) === 0
   );

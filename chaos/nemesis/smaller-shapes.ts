@@ -2,6 +2,7 @@
  * Ways to a smaller shape with the same failure: less work, fewer settings, timeouts of the default length.
  */
 import { lessAdapterWork } from '../adapters/index.ts';
+import { lessTiering } from '../tier/index.ts';
 import { lessQueueWork, lessWork } from '../workload/index.ts';
 import { timeoutSettings } from './shape.ts';
 import type { CampaignShape } from './shape.ts';
@@ -13,6 +14,7 @@ export function smallerShapes({
   timeouts,
   sizes = {},
   adapters,
+  tiering,
   quietOutage,
   unequalLinks,
   busyNode,
@@ -28,6 +30,9 @@ export function smallerShapes({
   );
   const withLessAdapterWork = (adapters ? lessAdapterWork(adapters) : []).map((less) => (shape: CampaignShape) => ({
     adapters: shape.adapters ? less(shape.adapters) : null,
+  }));
+  const withLessTiering = (tiering ? lessTiering(tiering) : []).map((less) => (shape: CampaignShape) => ({
+    tiering: shape.tiering ? { ...shape.tiering, ...less } : null,
   }));
   const without = (shape: CampaignShape, unwanted: readonly string[]): readonly string[] =>
     shape.settings.filter((setting) => !unwanted.includes(setting));
@@ -49,6 +54,7 @@ export function smallerShapes({
     ...(busyNode === true ? [() => ({ busyNode: false })] : []),
     ...(mishaps.length > 0 ? [() => ({ mishaps: [] })] : []),
     ...withLessAdapterWork,
+    ...withLessTiering,
     ...withoutWork,
     ...withLessQueueWork,
     ...(slow.length > 0 ? [withDefaultTimeouts] : []),

@@ -37,6 +37,8 @@ const AS_USUAL: Partial<Record<DecisionKind, unknown>> = {
   rate: 1,
   skew: 0,
   timers: 0,
+  store: 'up',
+  'store-link': 'up',
 };
 
 /** @param end when everything that was left is undone */
@@ -51,12 +53,11 @@ export function drawnDecisions(decisions: readonly Decision[], end: number): rea
   });
 }
 
-/** `node2`, or one direction of a link: `node1 → node3`. */
+/** `node2`, `store`, or one direction of a link: `node1 → node3`. */
 function placeOf(decision: Decision): string {
-  const place =
-    'node' in decision
-      ? `node${decision.node}`
-      : `${decision.from} → ${'host' in decision ? decision.host : decision.to}`;
+  let place = 'store';
+  if ('node' in decision) place = `node${decision.node}`;
+  else if ('from' in decision) place = `${decision.from} → ${'host' in decision ? decision.host : decision.to}`;
   return decision.cluster === undefined ? place : `${decision.cluster}: ${place}`;
 }
 
@@ -64,6 +65,7 @@ function placeOf(decision: Decision): string {
 function endOf(decision: Decision): DecisionKind | null {
   const { kind } = decision;
   if (kind === 'fail' && decision.times !== null) return null;
+  if (kind === 'store-calls') return decision.fault === 'none' ? null : kind;
   if (kind === 'resolve') return decision.to === decision.host ? null : kind;
   if (!(kind in AS_USUAL)) return ENDED_BY[kind] ?? null;
   const { at: _at, kind: _kind, ...deed } = decision;

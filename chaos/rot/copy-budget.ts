@@ -1,11 +1,11 @@
 /**
  * The fault budget of the `rot` profile: one good copy of each batch. That copy must be synced, confirmed by its log,
  * and on a replica that stays whether a move under way completes or is cancelled. No node can notice damage between its
- * last check and the removal of another copy.
+ * last check and the removal of another copy. A recorded upload is such a copy, because this profile leaves the store alone.
  */
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import { segmentBaseOf } from '../../storage/segment/segment-name.ts';
-import { copiesInLog } from '../checkers/index.ts';
+import { copiesInLog, recordsInStore } from '../checkers/index.ts';
 import type { LedgerBatch, PartitionLedger, RecordLedger, StoredCopy } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { Budget } from '../nemesis/index.ts';
@@ -114,6 +114,7 @@ export class CopyBudget extends Budget {
       );
     });
     kept.push(provenBy(partition, this.#genuine(node, partition, spared)));
+    kept.push(new Set([...recordsInStore(this.#cluster, this.ledger.image, partition)].map(({ batch }) => batch)));
     return [...provenBy(partition, stored)].every(
       (batch) => kept.some((each) => each.has(batch)) || (batch.state === 'appended' && batch.nodes.size === 1),
     );

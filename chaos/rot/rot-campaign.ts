@@ -13,6 +13,7 @@ import { Recorder } from '../report/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision } from '../schedule/index.ts';
+import { Tiering } from '../tier/index.ts';
 import { acceptLosses, startWorkload } from '../workload/index.ts';
 import { CopyBudget } from './copy-budget.ts';
 import { ROT_FAULTS } from './faults.ts';
@@ -44,6 +45,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
   const reach: Reach = (marker) => void markers.add(marker);
   watchHoles(cluster, reach);
   const copies = new LastCopies(cluster).watch();
+  const tiering = shape.tiering ? new Tiering(stage, shape.tiering, copies.ledger) : null;
   const gaps = shape.faults.includes('every-copy') ? new Gaps(stage, copies, reach) : null;
   const schedule = new Schedule(cluster);
   const budget = new CopyBudget(cluster, copies.ledger, { ...shape, fragile: history.fragile });
@@ -53,6 +55,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
     await stage.open();
     await gaps?.start();
     const workload = await startWorkload(stage, shape.workload, shape.storms);
+    await tiering?.start();
     if (decisions === undefined) nemesis.begin();
     else schedule.replay(decisions);
     await cluster.run(shape.milliseconds);
@@ -69,7 +72,10 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
     await acceptLosses(stage, BOUNDS.controller);
     await replicasBecomeWhole(stage, copies.ledger, gaps, BOUNDS.inSync + 2 * shape.scrubMs);
     const topics = [...(cluster.image()?.topicsByName.keys() ?? [])].filter((name) => !(name in GAP_TOPICS));
-    await stage.end({ patience: shape.timeouts, topics }, gaps?.audit.bind(gaps));
+    await stage.end({ patience: shape.timeouts, topics }, async () => {
+      await gaps?.audit();
+      await tiering?.audit();
+    });
   };
   const run = {
     get lines(): readonly string[] {

@@ -4,6 +4,7 @@ import { drawSizes } from '../cluster/index.ts';
 import { shuffled } from '../nemesis/harm.ts';
 import { drawShape, smallerShapes } from '../nemesis/index.ts';
 import type { CampaignShape, FixedShape } from '../nemesis/index.ts';
+import { sometimesTiering } from '../tier/index.ts';
 import { NEVER_MS, segmentFor } from '../workload/index.ts';
 import { BYTE_DAMAGE, DISRUPTIONS, LIVE_DAMAGE } from './faults.ts';
 import type { RotFaultName } from './faults.ts';
@@ -83,7 +84,8 @@ function drawWork(random: Random): NonNullable<FixedShape['workload']> {
   };
 }
 
-export function drawRotShape(random: Random, { faults, scrubMs, ...fixed }: FixedRotShape = {}): RotShape {
+export function drawRotShape(random: Random, asked: FixedRotShape = {}): RotShape {
+  const { faults, scrubMs, ...fixed } = asked;
   const workload = { ...drawWork(random.fork('work')), ...fixed.workload };
   const milliseconds = fixed.milliseconds ?? WARM_UP_MS + 2000 + random.fork('storm').below(2000);
   const shape: FixedShape = {
@@ -96,6 +98,7 @@ export function drawRotShape(random: Random, { faults, scrubMs, ...fixed }: Fixe
     sizes: { ...drawSizes(random.fork('sizes')), checkpoint: oneOf(random.fork('checkpoint'), 8192, 16_384) },
     ...fixed,
     workload,
+    tiering: sometimesTiering(random.fork('tiering'), asked),
   };
   const { adapters: _a, leftOut: _l, upgradeAt: _u, creepMs: _c, ...campaign } = drawShape(random, { shape });
   return {

@@ -1,9 +1,9 @@
 /**
  * D13: after the faults, the segments of every replica hold a good copy of every record that is owed, although nobody reads them.
- * That needs an operator only for the records that no list proves.
+ * A trimmed record must be in the store instead. That needs an operator only for the records that no list proves.
  */
 import { checked } from '../activity.ts';
-import { copiesInLog, recordsOf } from '../checkers/index.ts';
+import { copiesInLog, recordsInStore, recordsOf } from '../checkers/index.ts';
 import type { PartitionLedger, RecordLedger } from '../checkers/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/index.ts';
@@ -19,10 +19,11 @@ function findDamage(cluster: SimCluster, partition: PartitionLedger, batches: nu
   const { topic, index } = partition.id;
   const record = cluster.record(topic, index);
   if (record === null) return `no node knows ${partition.name}`;
+  const uploaded = recordsInStore(cluster, cluster.image(), partition);
   const owed = partition.committed
     .slice(0, batches)
     .flatMap(({ state, records }) => (state === 'committed' ? records : []))
-    .filter((each) => partition.isOwed(each));
+    .filter((each) => partition.isOwed(each) && !(each.offset < partition.localStart && uploaded.has(each)));
   for (const node of record.replicas) {
     const where = `${partition.name} on node ${node}`;
     const hosted = cluster.replica(node, topic, index);

@@ -14,6 +14,7 @@ import { DAMAGE_DECISIONS } from './damage-decisions.ts';
 import { DISK_DECISIONS } from './disk-decisions.ts';
 import { NETWORK_DECISIONS } from './network-decisions.ts';
 import { PROCESS_DECISIONS } from './process-decisions.ts';
+import { STORE_DECISIONS } from './store-decisions.ts';
 
 const ACTS = {
   ...PROCESS_DECISIONS,
@@ -21,6 +22,7 @@ const ACTS = {
   ...DISK_DECISIONS,
   ...DAMAGE_DECISIONS,
   ...CLOCK_DECISIONS,
+  ...STORE_DECISIONS,
 } as const;
 
 /** `at`: virtual milliseconds since the world began. `cluster`: the name of a second cluster that it is for. */

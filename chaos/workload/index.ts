@@ -42,6 +42,7 @@ export { Rollout } from './rollout.ts';
 export type { Migrant, RolloutOptions } from './rollout.ts';
 export { RudeClient } from './rude-client.ts';
 export { SequencedWriter } from './sequenced-writer.ts';
+export { startLateSharer } from './start-queues.ts';
 export { Stage } from './stage.ts';
 export { TopicRacer } from './topic-racer.ts';
 export type { TopicRacerOptions } from './topic-racer.ts';

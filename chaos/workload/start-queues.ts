@@ -130,6 +130,39 @@ export function startQueues(stage: Stage, shape: QueueShape, pace: Pace): void {
   stage.workers.push(...[...users, ...servers].map((each) => each.start()), auditor(stage, servers, plain));
 }
 
+/** Creates a plain topic with a writer, and a share group member that joins `delayMs` later. */
+export async function startLateSharer(
+  stage: Stage,
+  topic: string,
+  configs: Readonly<Record<string, string>>,
+  delayMs: number,
+): Promise<void> {
+  const { cluster, invariants, admin, history } = stage;
+  const name = 'late-sharer';
+  invariants.queues.follow(topic, null);
+  history.starts.add(topic, null);
+  await stage.topic(topic, { configs });
+  await stage.wait(admin.alterConfigs({ kind: 'group', name: SHARE_GROUP }, SHARE_CONFIGS));
+  const ledgers = [new PlainShareLedger(present(invariants.queues.log(topic, 0), topic), SHARE_DELIVERY_LIMIT)];
+  const member = new ShareConsumer(stage, { name, topic, ledgers, random: stage.random(name), stallMs: 1000 });
+  let isStarted = false;
+  const start = (): void => {
+    if (!isStarted) member.start();
+    isStarted = true;
+  };
+  const stop = (): void => {
+    start();
+    member.stop();
+  };
+  const atEnd = async (): Promise<void> => {
+    await shared(stage, cluster.client(`${name}-auditor`), ledgers);
+    member.close();
+  };
+  cluster.world.after(delayMs, start);
+  stage.writer({ topic, idempotent: true, everyMs: 80, pendingMax: 10 }).start();
+  stage.workers.push({ name, pending: 0, keepsGroupsBusy: true, stop, atEnd });
+}
+
 /** `servers` work until the queues are drained. */
 function auditor(stage: Stage, servers: readonly { close(): void }[], plain: readonly PlainShareLedger[]): Worker {
   const name = 'queue-auditor';
