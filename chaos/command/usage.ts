@@ -97,6 +97,7 @@ const FAMILY_LABELS: Readonly<Record<FamilyName, string>> = {
   voters: 'voters',
   machines: 'workers',
   queues: 'queues',
+  store: 'the store',
   recipes: 'sequences',
 };
 
