@@ -137,6 +137,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
       });
       if (mayLoseMetadata(shape) && draw.fork('loses metadata').below(4) === 0)
         await loseMetadata(stage, draw.fork('lost metadata'));
+      await tiering?.restore();
     } else loud = await endBeyond(stage, declared);
   } catch (error) {
     const what = error instanceof SimulationError ? error.message : cluster.world.describeFailure(error);

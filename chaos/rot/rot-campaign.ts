@@ -76,6 +76,7 @@ export async function rotCampaign(options: RotCampaignOptions): Promise<RunResul
       await gaps?.audit();
       await tiering?.audit();
     });
+    await tiering?.restore();
   };
   const run = {
     get lines(): readonly string[] {

@@ -55,8 +55,11 @@ function onStore<Arguments>(
 
 function faultsOf({ fault: kind, every, afterMs }: CallFault): SimStore['fault'] {
   if (kind === 'none') return null;
-  let [requests, keys] = [0, 0];
-  const fault = kind === 'omit' ? { kind, keys: (): boolean => keys++ % every === 0 } : { kind, afterMs };
+  let requests = 0;
+  const listed = new Set<string>();
+  // Listings are minutes or hours apart in real time, so only the first one lacks a key.
+  const keys = (key: string): boolean => !listed.has(key) && listed.add(key).size % every === 0;
+  const fault = kind === 'omit' ? { kind, keys } : { kind, afterMs };
   return () => (kind === 'omit' || requests++ % every === 0 ? fault : null);
 }
 

@@ -35,8 +35,12 @@ function drawTierSizes(random: Random): Sizes {
     tierChunk: oneOf(random, 256, 1024, 4096),
     tierUpload: oneOf(random, 2048, 8192),
     tierRange: oneOf(random, 2048, 8192, 1 << 20),
+    tierCache: oneOf(random, 8192, 8192, 1 << 20),
     tierUploadMs: oneOf(random, 400, 1000),
     tierCheckMs: oneOf(random, 300, 800),
+    tierNoticeMs: oneOf(random, 1500, 3000),
+    tierPollMs: 600,
+    tierScrubMs: oneOf(random, 3000, 10_000),
   };
 }
 

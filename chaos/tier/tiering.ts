@@ -10,6 +10,7 @@ import { RecordLedger } from '../checkers/index.ts';
 import { startLateSharer, TopicRacer } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { servesWithoutStore, tierCatchesUp } from './endings.ts';
+import { restoresFromStore } from './restore-check.ts';
 import type { TieringShape } from './shape.ts';
 import { TierChecks } from './tier-checks.ts';
 import { TierReader } from './tier-reader.ts';
@@ -30,7 +31,7 @@ export class Tiering {
     [this.#stage, this.#shape] = [stage, shape];
     const { latencyMs, skewMs, pageSize } = shape;
     Object.assign(stage.cluster.store(), { latencyMs, skewMs, pageSize });
-    this.checks = new TierChecks(stage, ledger, 0);
+    this.checks = new TierChecks(stage, ledger, present(shape.sizes.tierNoticeMs, 'the wait of a notice'));
   }
 
   /** The workload must be running. */
@@ -57,5 +58,10 @@ export class Tiering {
   async audit(): Promise<void> {
     await tierCatchesUp(this.#stage, this.checks);
     await servesWithoutStore(this.#stage, this.checks, 't');
+  }
+
+  /** It kills the cluster. */
+  async restore(): Promise<void> {
+    if (this.#shape.restores) await restoresFromStore(this.#stage, this.checks);
   }
 }
