@@ -12,6 +12,10 @@ export interface Lifetime {
 /** With the shipped settings. A record waits a week for its segment to be closed. Each step may take one daily check. */
 export const LIFETIMES = {
   record: { kept: 7, gone: 17 },
+  localCopy: { kept: 1, gone: 8 },
+  tieredRecord: { kept: 14, gone: 20 },
+  tieredObject: { kept: 15, gone: 24 },
+  retiredTier: { kept: 1, gone: 5 },
   overwrittenValue: { kept: 0, gone: 17 },
   finishedJob: { kept: 0, gone: 17 },
   abortedTransaction: { kept: 0, gone: 25 },

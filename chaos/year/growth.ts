@@ -58,6 +58,10 @@ export class Growth {
         for (const [name, size] of Object.entries(sizes[unit])) this.#add(name, unit, size);
       this.#addFiles([], this.#cluster.machine(node.options.config.node).disk.find('/data'));
     }
+    for (const { contents } of this.#cluster.world.stores().flatMap(({ objects }) => [...objects.values()])) {
+      this.#add('store objects', 'files', 1);
+      this.#add('store', 'bytes', contents.length);
+    }
   }
 
   check(): void {

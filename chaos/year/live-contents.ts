@@ -7,6 +7,7 @@ import { encodeImage } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
+import { STORED_DAYS } from './archive.ts';
 import { DEAD_ID_DAYS, LIVE_IDS } from './daily-jobs.ts';
 import { LIFETIMES } from './expiries.ts';
 import { DAY_MS } from './site.ts';
@@ -29,6 +30,8 @@ const COST = {
   queueCheckpoint: 1024,
   id: 64,
   session: 1024,
+  /** A chunk of one record, an index of a few chunks, or a notice. */
+  storedObject: 1024,
   /** The largest burst: the bulk of an idle sender. */
   burst: 600_000,
 };
@@ -36,6 +39,8 @@ const COST = {
 const IMPLICIT_TOPICS = 3;
 const REWRITE_FACTOR = 4;
 const HISTORY_FILES = 3;
+/** The marker, the clock and a few notices. */
+const OTHER_OBJECTS = 6;
 
 /** Directories that differ only in numbers and ids count as one. */
 export const logDirectory = (name: string): string => `logs/${name.replace(/[-.\d].*/, '')}`;
@@ -63,6 +68,7 @@ export class LiveContents {
     this.#explainTables();
     for (const partition of partitions) this.#explainReplica(partition);
     this.#explainNodes();
+    if (this.#site.cluster.world.stores().length > 0) this.#explainStore();
     return this.#sizes;
   }
 
@@ -124,6 +130,11 @@ export class LiveContents {
       meta_store: COST.replicaRecord + terms,
       queue_index: settings.queue === undefined ? 0 : COST.queueCheckpoint,
     });
+  }
+
+  #explainStore(): void {
+    const objects = 3 * STORED_DAYS + OTHER_OBJECTS;
+    this.#add({ 'store objects': objects, store: objects * COST.storedObject });
   }
 
   #explainNodes(): void {

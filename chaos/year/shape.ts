@@ -23,6 +23,8 @@ export interface YearShape {
   /** Kinds of clients that stay all year, and work every `idleDays`. */
   readonly residents: readonly string[];
   readonly idleDays: number;
+  /** The cluster has a store and two tiered topics. */
+  readonly tiering: boolean;
 }
 
 export function drawYearShape(random: Random, fixed: Partial<YearShape> = {}): YearShape {
@@ -41,13 +43,15 @@ export function drawYearShape(random: Random, fixed: Partial<YearShape> = {}): Y
     visitorsPerDay: 3,
     residents: RESIDENT_NAMES,
     idleDays: 16 + random.fork('idle').below(10),
+    tiering: Object.keys(fixed).every((key) => key === 'profile' || key === 'days') && random.fork('tiering').below(3) > 0,
     ...fixed,
   };
 }
 
 /** Null, or what is wrong with the parameters that a user has fixed. */
 export function invalidYearShape(shape: Partial<YearShape>): string | null {
-  const { profile: _profile, faults: _faults, visitors = [], residents = [], ...numbers } = shape;
+  const { profile: _profile, faults: _faults, visitors = [], residents = [], tiering = false, ...numbers } = shape;
+  if (typeof tiering !== 'boolean') return 'tiering must be true or false';
   for (const [name, value] of Object.entries(numbers)) {
     const most = { nodes: 7, milliseconds: 3_600_000, idleDays: 25, visitorsPerDay: 100 }[name] ?? 3650;
     if (!Number.isInteger(value) || value < 1 || value > most)
@@ -62,5 +66,5 @@ export function invalidYearShape(shape: Partial<YearShape>): string | null {
 }
 
 export function smallerYearShapes(): ((shape: YearShape) => Partial<YearShape>)[] {
-  return [() => ({ residents: [] }), () => ({ visitors: [] }), () => ({ faults: [] })];
+  return [() => ({ residents: [] }), () => ({ visitors: [] }), () => ({ faults: [] }), () => ({ tiering: false })];
 }

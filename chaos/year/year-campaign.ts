@@ -15,6 +15,7 @@ import type { SizeSeries } from '../report/index.ts';
 import { SimulationError } from '../sim/index.ts';
 import { serveHttp } from '../wire/index.ts';
 import { violated } from '../workload/index.ts';
+import { dailyArchive, STORE_LOCATION } from './archive.ts';
 import { dailyJobs } from './daily-jobs.ts';
 import { Growth } from './growth.ts';
 import { LiveContents, SIZES, SNAPSHOT_BYTES } from './live-contents.ts';
@@ -51,7 +52,8 @@ export async function yearCampaign(options: {
 }): Promise<RunResult<YearShape> & { readonly sizes: readonly SizeSeries[] }> {
   const { seed } = options;
   const shape = drawYearShape(seededRandom(seed).fork('year'), options.shape);
-  const cluster = new SimCluster({ seed, nodes: shape.nodes, voters: 3, settings: SETTINGS, sizes: SIZES, serveHttp });
+  const settings = shape.tiering ? [...SETTINGS, `remote.storage.location=${STORE_LOCATION}`] : SETTINGS;
+  const cluster = new SimCluster({ seed, nodes: shape.nodes, voters: 3, settings, sizes: SIZES, serveHttp });
   const [{ world }, run] = [cluster, new YearRun(cluster, shape)];
   let failure: Failure | null = null;
   try {
@@ -110,6 +112,7 @@ class YearRun {
     await cluster.startAll();
     for (const [name, configs] of Object.entries(SHARED_TOPICS)) await cluster.wait(site.createTopic(name, configs));
     const jobs = await cluster.wait(dailyJobs(site));
+    const archive = shape.tiering ? [await cluster.wait(dailyArchive(site))] : [];
     const residents = new Map<string, () => Promise<void>>();
     for (const name of new Set(shape.residents))
       residents.set(name, await cluster.wait(present(RESIDENTS[name], name)(site)));
@@ -118,6 +121,7 @@ class YearRun {
       const returning = this.day % shape.idleDays === 0 ? [...residents] : [];
       await this.#finish([
         ['the daily worker', 'L3', jobs()],
+        ...archive.map((work): Work => ['the archivist', 'L3', work()]),
         ...returning.map(([name, work]): Work => [`the idle ${name} client`, 'Y3', work()]),
         ...Array.from({ length: shape.visitors.length > 0 ? shape.visitorsPerDay : 0 }, (_, slot) => this.#visit(slot)),
       ]);
