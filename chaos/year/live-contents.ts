@@ -135,6 +135,8 @@ export class LiveContents {
   #explainStore(): void {
     const objects = 3 * STORED_DAYS + OTHER_OBJECTS;
     this.#add({ 'store objects': objects, store: objects * COST.storedObject });
+    // A day has at most a range and a few terms.
+    this.#add({ tier_ranges: 2 * STORED_DAYS, retired_tiers: 1 }, this.#site.nodes);
   }
 
   #explainNodes(): void {
