@@ -23,8 +23,9 @@ export async function restoresFromStore({ cluster, markers }: Stage, checks: Tie
   for (const node of cluster.numbers()) cluster.kill(node);
   const target = await new Stage({ seed: world.seed, nodes: 1, beside: { world, name: 'restored' } }).open();
   const client = target.cluster.client('restore');
-  const { crypto, objectStore } = target.cluster.clientPorts('restore');
-  const store = await cluster.wait(objectStore({ location: checks.history.store.location, s3: {} }));
+  const ports = target.cluster.clientPorts('store-reader');
+  const { crypto } = ports;
+  const store = await cluster.wait(ports.objectStore({ location: checks.history.store.location, s3: {} }));
   const logs = checks.logs().filter(({ start, tier }) => start < tier.tieredEnd);
   for (const [topic, tierId] of new Map(logs.map(({ ledger, tier }) => [ledger.id.topic, tier.tierId]))) {
     const restored = restoreTier({ store, crypto, client, topic, tierId, configs: CONFIGS }).catch((error: unknown) => {
