@@ -1,7 +1,7 @@
 /** How far total retention moves the log start of a tiered partition, and how far its disks should be trimmed. */
 import type { PartitionTier } from '../../../cluster/metadata/index.ts';
 import type { Partition } from '../../../partition/index.ts';
-import { bytesBetween, segmentEndBelow } from '../local-log.ts';
+import { segmentEndBelow } from '../local-log.ts';
 import { Pressure } from './disk-pressure.ts';
 
 export interface RetentionTime {
@@ -15,7 +15,9 @@ export function totalRetentionTarget(partition: Partition, tier: PartitionTier, 
   const { highWatermark, localStart, replica, settings } = partition;
   const { retentionMs, retentionBytes } = settings.log;
   if (!settings.log.delete) return 0;
-  const waitingBytes = bytesBetween(partition, tier.tieredEnd, highWatermark);
+  // The segment that contains the tiered end does not count, because an estimate of its share could delete too much.
+  const waiting = replica.log.segmentSizes().filter((_, at, all) => (all[at - 1]?.end ?? -1) >= tier.tieredEnd);
+  const waitingBytes = waiting.reduce((sum, { bytes }) => sum + bytes, 0);
   let excess = tier.bytes + waitingBytes - (retentionBytes ?? Infinity);
   let target = tier.logStart;
   for (const [at, { maxTimestamp, bytes, end }] of tier.ranges.entries()) {
