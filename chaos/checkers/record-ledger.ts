@@ -273,7 +273,7 @@ export class RecordLedger {
   #afterEvent(number: number): void {
     const node = this.#cluster.node(number)?.node;
     if (node === undefined) return;
-    if (node.image() !== this.image && node.image().end >= (this.image?.end ?? 0)) this.#noteImage(node.image());
+    if (node.image().end > (this.image?.end ?? -1)) this.#noteImage(node.image());
     for (const partition of node.hosting.all()) {
       if (partition.failed !== null) continue;
       const { replica } = partition;

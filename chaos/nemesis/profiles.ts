@@ -159,7 +159,21 @@ export const PROFILES = {
     beyond: true,
   },
   queues: { faults: ALL, always: [], workload: {} },
-  tiered: { faults: ALL, always: [], workload: {} },
+  tiered: {
+    faults: ALL,
+    always: [],
+    // These clients never meet a tier. Default seeds with tiering have them.
+    workload: {
+      quorumTopic: false,
+      compacted: null,
+      coordinatorLogs: null,
+      admins: 0,
+      heartbeaters: 0,
+      migrants: 0,
+      rude: false,
+      patient: false,
+    },
+  },
   adapters: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
   jobs: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
   machines: {

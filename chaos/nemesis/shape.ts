@@ -285,7 +285,9 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const timeouts = shape.timeouts ?? (isCalm && (nodes > 3 || random.fork('timeouts').below(4) > 0) ? SLOW : 1);
   const stormMs = milliseconds ?? drawStormMs(random.fork('storms'), hasAdapters, tiering !== null);
   const time =
-    stormMs === null ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload)) : oneStorm(stormMs);
+    stormMs === null
+      ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload))
+      : oneStorm(stormMs, tiering ? Math.floor(stormMs / 4) : 0);
   const onlyJobs = profile === 'jobs';
   const isChosen = onlyJobs || fixedAdapters?.scenarios !== undefined;
   const mayUpgrade = shape.storms === undefined && (!hasQueues || profile === 'upgrade') && !isChosen && !tiering;
@@ -334,7 +336,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
 /** A record takes seconds to pass through the tier. Null: the storms are drawn. */
 function drawStormMs(random: Random, hasAdapters: boolean, hasTiering: boolean): number | null {
   if (hasAdapters) return 1200 + random.below(1800);
-  return hasTiering ? 4000 + random.below(4000) : null;
+  return hasTiering ? 5000 + random.below(3000) : null;
 }
 
 /**
@@ -432,8 +434,8 @@ function drawPace(random: Random): number {
   return (random.below(4) === 0 ? 30 : 150) + random.below(1500);
 }
 
-function oneStorm(milliseconds: number): Time {
-  return { storms: [{ from: 0, until: milliseconds }], milliseconds };
+function oneStorm(milliseconds: number, from: number): Time {
+  return { storms: [{ from, until: milliseconds }], milliseconds };
 }
 
 /** The largest odd number of voters, five at most. */

@@ -6,6 +6,7 @@
  *   T4  an object is deleted only when the metadata has released it, and a notice has said so for long enough
  *   T6  a node has a bounded number of calls and bytes waiting for the store
  */
+import { isDeepStrictEqual } from 'node:util';
 import { offset as toOffset, termBefore } from '../../raft/index.ts';
 import { partitionTier, tierChanges, tierTermAt } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, PartitionTier } from '../../src/cluster/metadata/index.ts';
@@ -90,7 +91,8 @@ export class TierChecks {
     this.#image = image;
     for (const { before, after } of changes) {
       if (before != null && before.tierId !== after?.tierId) this.#retire(before, image);
-      if (after != null) this.#update(after);
+      // The images of two nodes share no objects.
+      if (after != null && !isDeepStrictEqual(before, after)) this.#update(after);
     }
   }
 
