@@ -106,7 +106,13 @@ export async function backupCampaign({
   }
   if (failure === null && shape.backups.salvages) {
     const { segmentBytes } = shape.workload;
-    const target = new Stage({ seed, nodes: 1, segmentBytes, ...tieredOptions(shape.tiering, 'salvage'), beside: { world, name: 'salvage' } });
+    const target = new Stage({
+      seed,
+      nodes: 1,
+      segmentBytes,
+      ...tieredOptions(shape.tiering, 'salvage'),
+      beside: { world, name: 'salvage' },
+    });
     try {
       await checkSalvage({ source, target, operator, reach }, operator.toSalvage());
     } catch (error) {

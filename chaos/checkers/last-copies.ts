@@ -3,7 +3,8 @@
  * budget too.
  *
  * Before a node deletes, renames, truncates or overwrites a file, this notes the records in it. After the event, each must still be on
- * some disk or in the store. Recovery truncates segments and replays the journal, so a copy in a journal counts until its node has had time for that.
+ * some disk or in the store. Recovery truncates segments and replays the journal, so a copy in a journal counts until
+ * its node has had time for that.
  * So does the batch from which an unfinished rewrite had restored a header.
  */
 import { UNCOVERED_BYTES } from '../../storage/segment/batch-header.ts';

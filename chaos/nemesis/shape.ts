@@ -124,7 +124,11 @@ function withCommitFaults(
 }
 
 /** About a third of the draws are aimed at the store, or half where an unclean election can be arranged. */
-function withStoreFaults(random: Random, swarm: readonly FaultName[], { fragile }: WorkloadShape): readonly FaultName[] {
+function withStoreFaults(
+  random: Random,
+  swarm: readonly FaultName[],
+  { fragile }: WorkloadShape,
+): readonly FaultName[] {
   const all = namesOf('store').filter((name) => name !== 'stale-successor');
   const own = [...all.filter(() => random.below(3) === 0), oneOf(random, 'store-forgets', ...all)];
   const count = Math.ceil(swarm.length / 2);

@@ -84,7 +84,7 @@ export async function servesWithoutStore({ cluster }: Stage, checks: TierChecks,
   const consumer = new Consumer(client, { assignments, maxWaitMs: 50 });
   const roundTrip = async (): Promise<void> => {
     const offset = await send();
-    for (let isRead = false; !isRead; )
+    for (let isRead = false; !isRead;)
       isRead = (await consumer.poll()).some(
         (each) => each.topic === topic && each.partition === 0 && each.position > offset,
       );

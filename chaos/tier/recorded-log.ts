@@ -62,7 +62,8 @@ export class RecordedLog {
     this.tier = tier;
     checked('T2');
     for (const field of ['logStart', 'tieredEnd'] as const)
-      if (tier[field] < before[field]) this.#violated(`has lowered its ${field} from ${before[field]} to ${tier[field]}`);
+      if (tier[field] < before[field])
+        this.#violated(`has lowered its ${field} from ${before[field]} to ${tier[field]}`);
     this.#judgeRanges();
     for (const range of tier.ranges) {
       if (this.#judged.has(range.indexDigest)) continue;
@@ -79,7 +80,9 @@ export class RecordedLog {
     const { ranges, logStart, tieredEnd } = this.tier;
     const isContiguous = ranges.every(({ base }, at) => (at === 0 ? base <= logStart : base === ranges[at - 1]?.end));
     if (!isContiguous || (ranges.at(-1)?.end ?? logStart) !== tieredEnd)
-      this.#violated(`should cover [${logStart},${tieredEnd}) with ${ranges.map(({ base, end }) => `[${base},${end})`).join('')}`);
+      this.#violated(
+        `should cover [${logStart},${tieredEnd}) with ${ranges.map(({ base, end }) => `[${base},${end})`).join('')}`,
+      );
   }
 
   #judgeChunk(chunk: TierChunk, index: RangeIndex): void {

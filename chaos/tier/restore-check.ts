@@ -48,7 +48,10 @@ async function compare(client: KafkaClient, log: RecordedLog): Promise<void> {
         const value = found.get(record.offset) ?? 'nothing';
         checked('T5');
         if (value !== expected)
-          violated('T5', `a read_${isolation} of the restored ${name}@${record.offset} gives ${value}, not ${expected}`);
+          violated(
+            'T5',
+            `a read_${isolation} of the restored ${name}@${record.offset} gives ${value}, not ${expected}`,
+          );
       }
   }
 }

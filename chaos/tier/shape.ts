@@ -99,7 +99,10 @@ export function tieredOptions(
 ): { readonly settings: readonly string[]; readonly sizes: Sizes } {
   if (shape == null) return { settings: [], sizes: {} };
   const location = name === undefined ? shape.location : `${shape.location}-${name}`;
-  return { settings: [`remote.storage.location=${location}`, 'log.retention.check.interval.ms=400'], sizes: shape.sizes };
+  return {
+    settings: [`remote.storage.location=${location}`, 'log.retention.check.interval.ms=400'],
+    sizes: shape.sizes,
+  };
 }
 
 /** Smaller variants, for the shrinker. */

@@ -49,7 +49,9 @@ export class StoreHistory {
     const keys = indexKeys(place, { end, digest });
     const known = this.#indexes.get(keys[0]);
     if (known !== undefined) return known;
-    const [contents] = keys.map((key) => this.written(key) ?? violated('T2', `${key} is recorded, but was never stored`));
+    const [contents] = keys.map(
+      (key) => this.written(key) ?? violated('T2', `${key} is recorded, but was never stored`),
+    );
     const decoded = decodeIndex(contents ?? Buffer.alloc(0));
     if (decoded.kind === 'invalid') violated('T2', `${keys[0]} is recorded, but ${decoded.reason}`);
     this.#indexes.set(keys[0], decoded.index);

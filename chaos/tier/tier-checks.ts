@@ -141,7 +141,8 @@ export class TierChecks {
     if (leads && change.reset != null) this.#stage.markers.reach('tier-leader-restarted');
     const base = change.append[0]?.position.base;
     // A deposed leader may write on, and hear of its successor's uploads in the same step that deposes it.
-    if (!leads || base === undefined || image?.topicsById.get(id.topicId)?.partitions[id.index]?.leaderTerm !== term) return;
+    if (!leads || base === undefined || image?.topicsById.get(id.topicId)?.partitions[id.index]?.leaderTerm !== term)
+      return;
     const [found, expected] = [termBefore(core, toOffset(tier.tieredEnd)), tierTermAt(tier, tier.tieredEnd - 1)];
     checked('T2');
     if (base < tier.tieredEnd || (found !== null && expected !== null && found !== expected))

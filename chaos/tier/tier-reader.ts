@@ -57,7 +57,10 @@ export class TierReader extends PacedUser {
   async #pick(): Promise<Target | null> {
     const { cluster, history } = this.#stage;
     const random = this.#random;
-    const log = pick(random, this.#checks.logs().filter(({ tier, start }) => start < tier.tieredEnd));
+    const log = pick(
+      random,
+      this.#checks.logs().filter(({ tier, start }) => start < tier.tieredEnd),
+    );
     const record = log && cluster.image()?.topicsById.get(log.tier.topicId)?.partitions[log.tier.partition];
     if (log === null || record == null) return null;
     // After an unclean election, a follower serves its old records until it hears from the new leader.
@@ -116,13 +119,21 @@ export class TierReader extends PacedUser {
     const isEarlier = found.offset >= 0 && found.offset < first.offset && found.timestamp >= timestamp;
     checked('T3');
     if (found.offset !== first.offset && !(isEarlier && (found.offset < log.start || at?.header.control === true)))
-      violated('T3', `node ${node} found the time ${timestamp} at ${log.ledger.name}@${found.offset}, not at ${first.offset}`);
+      violated(
+        'T3',
+        `node ${node} found the time ${timestamp} at ${log.ledger.name}@${found.offset}, not at ${first.offset}`,
+      );
     if (target.isRemote) this.#stage.markers.reach('tier-searched');
   }
 }
 
 /** Filters the batches as a Kafka consumer does, and returns how many it drops. `aborted` is null for `read_uncommitted`. */
-function judgeBatches(what: string, expected: readonly RecordedBatch[], bytes: Buffer, aborted: Aborted | null): number {
+function judgeBatches(
+  what: string,
+  expected: readonly RecordedBatch[],
+  bytes: Buffer,
+  aborted: Aborted | null,
+): number {
   let waiting = aborted ?? [];
   const aborting = new Set<number>();
   let dropped = 0;

@@ -50,7 +50,13 @@ export class Tiering {
     if (!this.#shape.churn) return;
     history.passing.add(CHURNED_TOPIC);
     const [name, pace] = ['churn-writer', present(stage.pace, 'the pace')];
-    const racer = new TopicRacer(cluster, history, { name, topics: [CHURNED_TOPIC], random: stage.random(name), pace, everyMs: 40 });
+    const racer = new TopicRacer(cluster, history, {
+      name,
+      topics: [CHURNED_TOPIC],
+      random: stage.random(name),
+      pace,
+      everyMs: 40,
+    });
     workers.push(new TopicChurn(stage, configs).start(), racer.start());
   }
 

@@ -40,7 +40,11 @@ export async function dailyArchive(site: Site): Promise<() => Promise<void>> {
     expiries.expect(what, LIFETIMES.tieredRecord, () => site.hasOffset(ARCHIVE, offset));
     expiries.expect(`the local copy of ${what}`, LIFETIMES.localCopy, () => site.replicas(ARCHIVE).some(isLocal));
     const isStored = (): boolean => keys().some((key) => (parseKey(key)?.end ?? 0) <= offset + 1);
-    expiries.expect(`the object of ${what}`, LIFETIMES.tieredObject, () => site.hasOffset(ARCHIVE, offset) || isStored());
+    expiries.expect(
+      `the object of ${what}`,
+      LIFETIMES.tieredObject,
+      () => site.hasOffset(ARCHIVE, offset) || isStored(),
+    );
     if (days % RECREATE_DAYS === 0) {
       const retired = keysOf(SCRATCH);
       if (retired().length === 0) violated('T6', `nothing of ${SCRATCH} was uploaded in ${RECREATE_DAYS} days`);

@@ -43,7 +43,8 @@ export function drawYearShape(random: Random, fixed: Partial<YearShape> = {}): Y
     visitorsPerDay: 3,
     residents: RESIDENT_NAMES,
     idleDays: 16 + random.fork('idle').below(10),
-    tiering: Object.keys(fixed).every((key) => key === 'profile' || key === 'days') && random.fork('tiering').below(3) > 0,
+    tiering:
+      Object.keys(fixed).every((key) => key === 'profile' || key === 'days') && random.fork('tiering').below(3) > 0,
     ...fixed,
   };
 }
