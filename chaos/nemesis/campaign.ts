@@ -104,13 +104,14 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const tiering = shape.tiering ? new Tiering(stage, shape.tiering) : null;
   const budget = new Budget(cluster, { ...shape, fragile: history.fragile, beyond });
   const nemesis = new Nemesis({ cluster, shape, faults: FAULTS, random: draw.fork('faults'), budget, schedule });
+  const parts = { stage, shape, schedule, tiering };
   let recovery: Recovery | null = null;
   let loud: LoudOutcome | null = null;
   let healedAt: number | null = null;
   let failure: Failure | null = null;
   try {
     let declared = beyond ? watchDeclared(stage) : null;
-    const clients = await run({ stage, shape, schedule, tiering }, () => {
+    const clients = await run(parts, () => {
       if (options.decisions === undefined) nemesis.begin();
       else schedule.replay(options.decisions);
       return () => {
@@ -128,17 +129,8 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
       nemesis.dead = [];
       cluster.startDead();
     }
-    if (declared === null) {
-      await prepareEnd(stage, shape, schedule);
-      await leaveOut(stage, shape, draw.fork('left out'));
-      recovery = await stage.end(expectations(stage, shape), async () => {
-        await tiering?.audit();
-        await runEpilogues(stage, shape, budget, draw);
-      });
-      if (mayLoseMetadata(shape) && draw.fork('loses metadata').below(4) === 0)
-        await loseMetadata(stage, draw.fork('lost metadata'));
-      await tiering?.restore();
-    } else loud = await endBeyond(stage, declared);
+    if (declared === null) recovery = await endWithinBudget(parts, budget, draw);
+    else loud = await endBeyond(stage, declared);
   } catch (error) {
     const what = error instanceof SimulationError ? error.message : cluster.world.describeFailure(error);
     const details = `${schedule.lines().join('\n')}\n${what}\n${describeCluster(cluster)}`;
@@ -235,6 +227,20 @@ async function run(
   cluster.startDead(dead);
   workload.stop();
   return adapters;
+}
+
+async function endWithinBudget(parts: RunParts, budget: Budget, draw: Random): Promise<Recovery> {
+  const { stage, shape, schedule, tiering } = parts;
+  await prepareEnd(stage, shape, schedule);
+  await leaveOut(stage, shape, draw.fork('left out'));
+  const recovery = await stage.end(expectations(stage, shape), async () => {
+    await tiering?.audit();
+    await runEpilogues(stage, shape, budget, draw);
+  });
+  if (mayLoseMetadata(shape) && draw.fork('loses metadata').below(4) === 0)
+    await loseMetadata(stage, draw.fork('lost metadata'));
+  await tiering?.restore();
+  return recovery;
 }
 
 function expectations(stage: Stage, { timeouts, adapters }: CampaignShape): Expectations {

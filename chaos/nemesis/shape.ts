@@ -313,7 +313,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
     timeouts,
     settings: [...drawSettings(random.fork('settings'), workload), ...timeoutSettings(timeouts)],
     faults: options.faults ?? (tiering ? withStoreFaults(random.fork('store faults'), drawn, workload) : drawn),
-    pace: drawPace(random.fork('pace')),
+    pace: Math.ceil(drawPace(random.fork('pace')) / (profile === 'tiered' ? 3 : 1)),
     // A replay of a build that did not know it had none.
     creepMs: shape.storms === undefined && random.fork('clocks').below(2) === 0 ? 0.002 : 0,
     upgradeAt,
