@@ -1,4 +1,4 @@
-/** `flotilla tier list`, `verify` and `restore`. */
+/** `flotilla tier list`, `verify` and `restore`: the commands that read the store of tiered storage. */
 import { listTiers, restoreTier, verifyTiers } from '../../backup/tier/index.ts';
 import type { RecordedTier, TierRestoreOptions, TierRestoreReport, TierSource } from '../../backup/tier/index.ts';
 import { NodeCrypto } from '../../platform/runtime/index.ts';

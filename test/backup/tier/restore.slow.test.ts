@@ -123,8 +123,8 @@ it('ends the transactions that span the last upload as they ended in the source'
     await rig.untilUploaded(7);
     expect(rig.tier().spanning).toHaveLength(2);
     const before = await rig.read();
-    const target = await replacement(stage);
-    await restore(target, { configs: UNTIERED });
+    const target = await replacement(stage, tierOptions({ nodes: 3 }));
+    await restore(target, { replicationFactor: 3 });
     expect(offsetsOf(before)).toEqual([2, 3, 6]);
     expect(await committedRecords(target, 't')).toEqual(before);
   }));
@@ -132,7 +132,9 @@ it('ends the transactions that span the last upload as they ended in the source'
 it('continues after an interrupt at any point, while the source uploads to the same store', () =>
   withTier(ONE, async (rig) => {
     await rig.topic(TRIMMED);
-    await rig.produce(30);
+    await rig.produce(10);
+    await rig.stage.wait(deleteRecords(clientOf(rig.stage), [{ topic: 't', partition: 0, offset: 4 }]));
+    await rig.produce(20);
     await rig.untilUploaded();
     const { tierId } = rig.tier();
     let report: TierRestoreReport | null = null;
@@ -153,7 +155,9 @@ it('continues after an interrupt at any point, while the source uploads to the s
       tier: tierId,
       warnings: expect.arrayContaining([expect.stringContaining('still uploading')]),
     });
-    expect(await rig.read('copy')).toEqual(rig.expected(0, 30));
+    await rig.untilUploaded(30, 'copy');
+    await rig.untilTrimmed(undefined, 'copy');
+    expect(await rig.read('copy')).toEqual(rig.expected(4, 30));
     expect(rig.tier('copy').tierId).not.toBe(tierId);
   }));
 
