@@ -209,7 +209,7 @@ async function tierWide({ cluster, client, store }: Bench): Promise<number> {
 }
 
 async function measure(bench: Bench): Promise<void> {
-  const { cluster, client } = bench;
+  const { client } = bench;
   const sizes = { 'segment.bytes': String(SEGMENT_BYTES), 'local.retention.bytes': String(LOCAL_BYTES) };
   await createOnFirstNodes(client, 'long', { 'remote.storage.enable': 'true', ...sizes });
   for (const name of ['local', 'other']) await createOnFirstNodes(client, name);
