@@ -170,7 +170,7 @@ it('a mirror does not take a download for proof that its last batch is gone', ()
   }));
 
 it('stream consumers that wait for the store hold no delivery memory', () =>
-  routingStory(tierOptions({ nodes: 1 }), async ({ connect, rig: { stage } }) => {
+  routingStory(tierOptions({ nodes: 1, sizes: { memoryBudget: 4 << 20 } }), async ({ connect, rig: { stage } }) => {
     const rig = new TierRig(stage);
     const { queue, consume } = connect();
     await queue('t', { 'x-queue-type': 'stream' });
@@ -181,10 +181,12 @@ it('stream consumers that wait for the store hold no delivery memory', () =>
     await rig.untilTrimmed(12);
     rig.store.condition = 'hung';
     const from = (start) => consume('t', { stream: { start, filter: null } });
-    const waiting = [];
+    const { clock } = clientOf(stage).ports;
+    const [began, waiting] = [clock.now(), []];
     for (let count = 0; count < 70; count += 1) waiting.push(await from('first'));
     const local = await from(19);
-    await rig.until('the local record', () => local.got.length === 1, 50);
+    await rig.until('the local record', () => local.got.length === 1);
+    expect(clock.now() - began).toBeLessThan(500);
     rig.store.heal();
     await rig.until('every record', () => waiting.every(({ got }) => got.length === 20), 60_000);
     expect(waiting.flatMap(({ ended }) => ended)).toEqual([]);
