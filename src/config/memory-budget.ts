@@ -32,6 +32,8 @@ export interface MemoryBudget {
   readonly compactionKeys: number;
   /** Downloads of tiered topics. 0 on a node without a store. */
   readonly tierCache: number;
+  /** Half for their uploads, and half for the checks of uploads. */
+  readonly tierTransfers: number;
   /** Growth of the heap between two full garbage collections. */
   readonly heapRoom: number;
 }
@@ -56,6 +58,7 @@ export function memoryBudget(config: Pick<NodeConfig, 'settings' | 'store'>, hos
     writeBacklog: share(8, 256),
     compactionKeys: share(16, 64),
     tierCache: config.store === undefined ? 0 : share(16, 64),
+    tierTransfers: config.store === undefined ? 0 : share(16, 64),
     heapRoom: share(8, 128),
   };
 }
@@ -67,6 +70,6 @@ export function stateBytes(config: Pick<NodeConfig, 'settings' | 'store'>, host:
   const { total, ...shares } = memoryBudget(config, host);
   const buffers = Object.values(shares).reduce((sum, bytes) => sum + bytes, 0);
   // Buffers that the operator has sized may add up to more than the budget, since they are rarely all full.
-  const unshared = Math.max(total - buffers, (total * 5) / 16 - shares.tierCache);
+  const unshared = Math.max(total - buffers, (total * 5) / 16 - shares.tierCache - shares.tierTransfers);
   return Math.floor(Math.max(STATE_BYTES_MIN, Math.min(unshared, (oldSpace - RUNTIME_BYTES) * STATE_SHARE)));
 }

@@ -3,7 +3,7 @@ import type { SimClusterOptions, Sizes } from '../../chaos/cluster/index.ts';
 import type { SimStore } from '../../chaos/sim/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { present } from '../../raft/index.ts';
-import { Producer } from '../../src/client/index.ts';
+import { deleteRecords, Producer } from '../../src/client/index.ts';
 import { partitionTier } from '../../src/cluster/metadata/index.ts';
 import type { PartitionTier } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
@@ -70,6 +70,15 @@ export class TierRig {
       await this.stage.wait(producer.send(timestamp === undefined ? record : { ...record, timestamp }));
     }
     client.close();
+  }
+
+  configure(configs: Record<string, string | null>, name = 't'): Promise<void> {
+    const changes = Object.entries(configs).map(([key, value]) => ({ key, value }));
+    return this.stage.wait(this.stage.admin.alterConfigs({ kind: 'topic', name }, changes));
+  }
+
+  deleteRecords(offset: number, topic = 't'): Promise<void> {
+    return this.stage.wait(deleteRecords(clientOf(this.stage), [{ topic, partition: 0, offset }]));
   }
 
   /** `offset:value` of each committed record, from both tiers. */

@@ -31,7 +31,7 @@ export class LedPartitions implements TierPart, TierMaintenance {
 
   constructor(context: TierContext) {
     const { options, hosting } = context.host;
-    const sizes = tierSizes(options.config);
+    const sizes = tierSizes(options);
     this.#shared = {
       context,
       uploads: new Uploads(context, sizes),

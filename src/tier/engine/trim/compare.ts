@@ -14,7 +14,7 @@ const hasRecords = ({ header }: ChunkBatch): boolean => header.recordCount > 0 &
  * still have the records.
  */
 export function* firstDifference(stored: Buffer, local: Buffer, from: number): Steps<number | null> {
-  if (stored.subarray(Math.max(0, stored.length - local.length)).equals(local)) return null;
+  if (stored.subarray(positionOf(stored, from)).equals(local)) return null;
   const ours = chunkBatches(local);
   let mine = ours.next().value as ChunkBatch | undefined;
   let count = 0;
@@ -30,6 +30,11 @@ export function* firstDifference(stored: Buffer, local: Buffer, from: number): S
     mine = ours.next().value as ChunkBatch | undefined;
   }
   return [...(mine === undefined ? [] : [mine]), ...ours].find(hasRecords)?.header.baseOffset ?? null;
+}
+
+function positionOf(contents: Buffer, offset: number): number {
+  for (const { at, end } of chunkBatches(contents)) if (end > offset) return at;
+  return contents.length;
 }
 
 const bytesOf = (contents: Buffer, { at, header }: ChunkBatch): Buffer => contents.subarray(at, at + header.size);

@@ -17,8 +17,6 @@ import type { NewObject } from '../put.ts';
 import type { TierSizes } from '../sizes.ts';
 import { firstDifference } from './compare.ts';
 
-/** The chunks that the checks of a node hold in memory, each with its local copy. */
-const CHUNKS_IN_FLIGHT = 4;
 /** After this time a check starts no further chunk, and answers with what it has. */
 const STARTING_MS = 10_000;
 
@@ -60,7 +58,7 @@ class Verdict extends Error {
 }
 
 export function serveChecks(context: TierContext, sizes: TierSizes, signal: AbortSignal): void {
-  const slots = new Lane(CHUNKS_IN_FLIGHT);
+  const slots = new Lane(sizes.checkedChunks);
   context.host.rpc.serve(CHECK, async (request): Promise<CheckResult> => {
     const partition = context.host.hosting.use(request.topicId, request.partition);
     if (partition === null) return { kind: 'failed', reason: 'it does not host the partition' };

@@ -7,7 +7,7 @@ import { Lane } from '../../../platform/ports/index.ts';
 import { chunkKey, digestOf, encodeIndex, indexKeys, rangeBytes } from '../../format/index.ts';
 import type { IndexedTopic, RangeIndex, TierChunk } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
-import { Interrupted } from '../leadership.ts';
+import { Interrupted, isLogError } from '../leadership.ts';
 import type { Leadership } from '../leadership.ts';
 import { readLocal } from '../local-log.ts';
 import { Pipeline } from '../pipeline.ts';
@@ -18,8 +18,6 @@ import type { OpenTransaction } from './range-draft.ts';
 import { findSpanning } from './spanning.ts';
 import type { DecidedTransaction } from './spanning.ts';
 
-/** The chunks that the uploads of a node hold in memory. */
-const CHUNKS_IN_FLIGHT = 8;
 /** An upload ends after the chunk that brings its index to so many aborted transactions. */
 const ABORTED_MAX = 10_000;
 
@@ -48,11 +46,12 @@ export interface WrittenRange {
 export class RangeWriter {
   readonly #context: TierContext;
   readonly #sizes: TierSizes;
-  readonly #slots = new Lane(CHUNKS_IN_FLIGHT);
+  readonly #slots: Lane;
 
   constructor(context: TierContext, sizes: TierSizes) {
     this.#context = context;
     this.#sizes = sizes;
+    this.#slots = new Lane(sizes.uploadedChunks);
   }
 
   async write(led: Leadership, plan: UploadPlan): Promise<WrittenRange> {
@@ -94,9 +93,11 @@ export class RangeWriter {
     const start = draft.end;
     // Only a range that is written again can begin below the log start.
     const from = Math.max(start, led.tier.logStart);
-    if (!isFirst && led.partition.replica.log.integrity.holes.some(({ base, end }) => base <= from && from < end))
-      return null;
-    const { contents, end } = await readLocal(led.partition, clock, { from, end: plan.end, bytes: chunkBytes });
+    const read = readLocal(led.partition, clock, { from, end: plan.end, bytes: chunkBytes });
+    // What precedes a hole, or batches that a full disk cannot read back, is still uploaded. The next upload reports the cause.
+    const run = await read.catch((error: unknown) => (!isFirst && isLogError(error) ? null : Promise.reject(error)));
+    if (run === null) return null;
+    const { contents, end } = run;
     led.requireCurrent();
     if (contents.length === 0 || (!isFirst && contents.length < chunkBytes && start >= plan.dueEnd)) return null;
     const maxTimestamp = await Scheduler.of(clock).background.run(draft.add(contents));
