@@ -233,3 +233,26 @@ it('stops at a forwarding pin until it is settled', () =>
     pin.mockRestore();
     await rig.untilTrimmed(18);
   }));
+
+it('trims a range that was written again only after its new objects have been read back', () =>
+  withTier(ONE, async (rig) => {
+    await rig.topic();
+    for (const count of [2, 12]) {
+      await rig.produce(count);
+      await rig.untilUploaded();
+    }
+    await rig.cluster.run(1500);
+    const misread = new Set(recordedKeys(rig, 0));
+    const read = new Set<string>();
+    rig.store.fault = ({ operation, key }) => {
+      if (operation === 'put') return { kind: 'delay', afterMs: 400 };
+      read.add(key);
+      return misread.delete(key) ? { kind: 'garble' } : null;
+    };
+    const before = recordedKeys(rig, 0);
+    await rig.configure(TRIMMED);
+    await rig.until('trimmed', () => rig.leader().localStart > 0);
+    expect(recordedKeys(rig, 0)).not.toEqual(before);
+    const trimmed = rig.indexes()[0].chunks.filter(({ start }) => start < rig.leader().localStart);
+    expect(trimmed.filter((chunk) => !read.has(chunkKey(rig.tier(), chunk)))).toEqual([]);
+  }));

@@ -59,7 +59,7 @@ export class LedPartition {
     if (wanted > partition.localStart) this.enforceRetention();
     if (this.#commitLogStart()) return;
     if (mayUpload(partition)) this.#uploader.advance(wanted);
-    this.#trim(wanted);
+    if (!this.#uploader.isRewriting) this.#trim(wanted);
   }
 
   enforceRetention(): void {

@@ -58,8 +58,8 @@ export class Verifier {
     if (!this.#attempts.mayStart || this.#now() < this.#pausedUntil) return;
     if (this.#repair !== null && this.#now() >= this.#repair.until) this.#repair = null;
     const check = this.#nextCheck(settled, goal);
-    if (check !== null) void this.#run(check);
-    else if (this.#repair === null) this.#led.clear('check');
+    if (check === null && this.#repair === null) this.#led.clear('check');
+    if (check !== null && this.#isStillRecorded(check)) void this.#run(check);
   }
 
   #nextCheck(settled: PartitionTier, goal: number): Check | null {
@@ -71,6 +71,11 @@ export class Verifier {
     const range = this.#repair === null && firstOffset < localStart ? rangeAt(settled, localStart) : null;
     const isUnchecked = range !== null && range.base < localStart && range.indexDigest !== this.#checkedIndex;
     return isUnchecked ? { range, from: localStart, to: localStart } : null;
+  }
+
+  /** The recorded range has the checked chunks, unless it was written again. An extension keeps its `startedAt`. */
+  #isStillRecorded({ range }: Check): boolean {
+    return rangeAt(this.#led.tier, range.end - 1)?.startedAt === range.startedAt;
   }
 
   async #run(check: Check): Promise<void> {
@@ -88,7 +93,7 @@ export class Verifier {
     try {
       const [node, result] = await this.#askReplicas(check);
       this.#led.requireCurrent();
-      this.#accept(check, node, result);
+      if (this.#isStillRecorded(check)) this.#accept(check, node, result);
     } finally {
       turns.leave();
     }

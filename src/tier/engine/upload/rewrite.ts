@@ -7,7 +7,7 @@
 import { tierTermAt } from '../../../cluster/metadata/index.ts';
 import type { TierRange } from '../../../cluster/metadata/index.ts';
 import { listPages } from '../../../platform/ports/index.ts';
-import { loadIndex, offsetPrefix, parseKey, partitionPrefix } from '../../format/index.ts';
+import { loadChunk, loadIndex, offsetPrefix, parseKey, partitionPrefix } from '../../format/index.ts';
 import type { IndexName, ObjectName, ObjectSource, RangeIndex } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
 import type { Leadership } from '../leadership.ts';
@@ -44,8 +44,9 @@ export async function planRewrite(context: TierContext, led: Leadership, range: 
   return { ...whole, earlier: null, open: loaded?.kind === 'loaded' ? loaded.index.spanning : [] };
 }
 
+/** Another `startedAt` tells every node that this is no extension, so that no earlier check counts for it. */
 function wholeRange({ base, end, startedAt }: TierRange): Omit<UploadPlan, 'earlier' | 'open'> {
-  return { base, startedAt, knownSpanning: [], dueEnd: end, end, bytesMax: null };
+  return { base, startedAt: startedAt + 1, knownSpanning: [], dueEnd: end, end, bytesMax: null };
 }
 
 /** The shortest index of the range that reaches the local start. Whatever it lacks is uploaded and checked anew. */
@@ -55,9 +56,18 @@ async function earlierIndex(context: TierContext, led: Leadership, range: TierRa
     if (loaded.kind !== 'loaded') continue;
     const { index } = loaded;
     // Logs with the same term before an offset are equal below it.
-    if (index.start === range.base && index.terms.at(-1)?.term === tierTermAt(led.tier, index.end - 1)) return index;
+    const isSameLog = index.terms.at(-1)?.term === tierTermAt(led.tier, index.end - 1);
+    if (index.start === range.base && isSameLog && (await hasTrimmedChunks(context, led, index))) return index;
   }
   return null;
+}
+
+/** It may be from an attempt that was never recorded. Nobody has then read back the chunks that the attempt added. */
+async function hasTrimmedChunks(context: TierContext, led: Leadership, { chunks, from }: RangeIndex): Promise<boolean> {
+  const { firstOffset, localStart } = led.partition;
+  for (const chunk of chunks.filter(({ start, end }) => end > Math.max(from, firstOffset) && start < localStart))
+    if ((await loadChunk(sourceOf(context, led), led.place, chunk)).kind !== 'loaded') return false;
+  return true;
 }
 
 async function* indexesBetween(

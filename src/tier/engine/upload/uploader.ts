@@ -52,6 +52,11 @@ export class Uploader {
     return this.#dueSince === null ? 0 : Math.round(this.#now() - this.#dueSince);
   }
 
+  /** A range may get other chunks at any moment, which no check has seen. */
+  get isRewriting(): boolean {
+    return this.#lost !== null;
+  }
+
   /** Starts an upload if one is due. `trimEnd` is where the disks should be trimmed to. */
   advance(trimEnd: number): void {
     this.#trimEnd = trimEnd;
@@ -133,18 +138,18 @@ export class Uploader {
     return null;
   }
 
-  async #rewrite({ range: lost, reason, isSuccessor }: LostRange): Promise<void> {
+  async #rewrite(task: LostRange): Promise<void> {
+    const { range: lost, reason, isSuccessor } = task;
     const led = this.#led;
     const { context, writer } = this.#uploads;
     const plan = this.#isRecorded(lost) ? await (isSuccessor ? planRelink : planRewrite)(context, led, lost) : null;
     if (plan === null) {
-      this.#lost = null;
+      this.#endRewrite(task);
       return this.#isRecorded(lost) ? this.#reportDamage(lost, reason) : undefined;
     }
     const { index, range } = await writer.write(led, plan);
     this.#uploads.cache(range, index, lost);
-    const { starts, localStart, id } = led.partition;
-    starts.setVerified(led.place.tierId, Math.min(starts.verifiedEnd, localStart));
+    const { id } = led.partition;
     await led.commit({ kind: 'replace-tier-index', ...led.sender, range, replacesDigest: lost.indexDigest });
     if (isSuccessor === undefined)
       context.host.options.ports.log.log('warn', 'range uploaded again', {
@@ -152,8 +157,16 @@ export class Uploader {
         partition: id.index,
         reason,
       });
-    const next = rangeAt(led.tier, range.end);
-    this.#lost = next === null ? null : { range: next, reason, isSuccessor: true };
+    this.#endRewrite(task);
+  }
+
+  /** An earlier attempt may have replaced the range without an answer, so the metadata decides what comes next. */
+  #endRewrite({ range, reason }: LostRange): void {
+    const { partition, place, tier } = this.#led;
+    partition.starts.setVerified(place.tierId, Math.min(partition.starts.verifiedEnd, partition.localStart));
+    const isReplaced = range.end > tier.logStart && !this.#isRecorded(range);
+    const next = isReplaced ? rangeAt(tier, range.end) : null;
+    this.#lost = next?.base === range.end ? { range: next, reason, isSuccessor: true } : null;
   }
 
   #reportDamage(range: TierRange, reason: string): void {
