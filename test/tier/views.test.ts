@@ -55,6 +55,7 @@ it('shows both tiers everywhere, and the lag and the problem while the store is 
       tier: summary,
       partitions: [{ logStart: 0, tier: { localStart, tieredEnd: 20 } }],
     });
+    expect(viewOf(rig).partition('t', 0).tier).toEqual({ logStart: 0, tieredEnd: 20, storeBytes });
     const client = clientOf(rig.stage);
     expect((await rig.stage.wait(describeForClient(client, 't'))).partitions).toMatchObject([
       { startOffset: 0, tier: { localStartOffset: localStart, tieredEndOffset: 20 } },
@@ -101,6 +102,15 @@ it('shows what a silent leader knows as unknown, and damage in the store as degr
     expect(topic.tier.caveats.lag.kind).toBe('incomplete');
     expect((await ok('GET /topics/t/partitions')).partitions[0].tier).toMatchObject({ lag: null, verifiedEnd: null });
     expect(findingsOf(rig).at(-1).message).toBe('t-0: chunk 7 is missing (and 2 more like it)');
+    const deletion = {
+      topic: 'old',
+      retired: true,
+      dueMs: rig.cluster.node(leader).node.options.ports.clock.wallNow() + 7_200_000,
+    };
+    tier.status = () => ({ partitions: [], problems: [], deletions: [deletion, { ...deletion, retired: false }] });
+    expect(findingsOf(rig).slice(1)).toMatchObject([
+      { severity: 'ok', message: expect.stringMatching('old are deleted in 2.0 hours') },
+    ]);
     delete tier.status;
   });
 });

@@ -13,6 +13,7 @@ import type { ClusterAccess } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
+import { storeFacts } from './topic-tiers.ts';
 import { bytesText, counted, facts, render, table } from '../output.ts';
 import type { Shown } from '../output.ts';
 import { CLEAR_SCREEN, refreshUntilInterrupted } from '../refresh.ts';
@@ -235,12 +236,13 @@ function partitionTable(view: PartitionView, replicas: readonly PartitionView[])
           ['high watermark', local.highWatermark],
           ['last stable offset', local.lastStableOffset],
           [
-            'log',
+            view.tier === undefined ? 'log' : 'log on disk',
             `${local.logStart} to ${local.logEnd}, durable to ${local.durableEnd}, ${bytesText(local.bytes)}, flush=${local.flush}`,
           ],
           ['terms', local.termStarts.map(({ term, start }) => `${term}@${start}`).join(' ')],
           ['failure', local.failure],
         ] as const)),
+    ...storeFacts(view.tier),
     ...replicas.flatMap(damageFacts),
     ...(view.leader === null && hasFailedLog ? ([['next', next]] as const) : []),
     ...(view.unclean ? ([['unclean', 'the last election may have lost records']] as const) : []),

@@ -1,5 +1,5 @@
-/** The two tiers of a topic in `flotilla topic describe`. */
-import type { TierView, UploadLag } from '../../protocols/http/index.ts';
+/** The two tiers of a topic in `flotilla topic describe` and `partition describe`. */
+import type { PartitionView, TierView, UploadLag } from '../../protocols/http/index.ts';
 import { bytesText, counted, table } from '../output.ts';
 import type { Cell } from '../output.ts';
 
@@ -49,6 +49,11 @@ export function tierFacts(localBytes: number | null, totals: TierTotals): readon
     ['upload lag', lagText(lag)],
     ...(problems.length === 0 ? [] : [['tier problems', `${problems.join(', ')}; run \`flotilla doctor\``] as const]),
   ];
+}
+
+export function storeFacts(tier: PartitionView['tier']): readonly (readonly [string, Cell])[] {
+  if (tier === undefined) return [];
+  return [['log in store', `${tier.logStart} to ${tier.tieredEnd}, ${bytesText(tier.storeBytes)}`]];
 }
 
 const HEADERS = ['partition', 'log start', 'local start', 'tiered end', 'verified end', 'in store', 'upload lag'];

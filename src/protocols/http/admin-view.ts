@@ -256,6 +256,8 @@ export interface PartitionView {
   readonly local: LocalReplica | null;
   /** Of the answering node's replica. */
   readonly integrity?: Pick<IntegrityView, 'damaged' | 'mismatches'>;
+  /** From the metadata. Present if the topic is tiered. */
+  readonly tier?: { readonly logStart: number; readonly tieredEnd: number; readonly storeBytes: number };
   /** The leader's view of each replica; empty from others. */
   readonly progress: readonly ReplicaStatus[];
 }

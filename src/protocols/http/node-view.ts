@@ -316,6 +316,7 @@ export class NodeView implements AdminView {
     if (topic === undefined || record === undefined) return null;
     const hosted = this.#node.hosting.use(topic.id, index);
     const { damaged, mismatches } = integrityView(this.#node, partitionGroup(topic.id, index));
+    const tier = partitionTier(image, topic.id, index);
     // Offline it has no role, and makes no progress.
     const status = hosted === null || hosted.failed !== null ? null : hosted.replica.status();
     return {
@@ -335,6 +336,7 @@ export class NodeView implements AdminView {
       unclean: record.unclean,
       local: hosted === null ? null : localOf(hosted, hosted.replica),
       integrity: { damaged, mismatches },
+      ...(tier && { tier: { logStart: tier.logStart, tieredEnd: tier.tieredEnd, storeBytes: tier.bytes } }),
       progress: hosted === null || status === null ? [] : this.#progress(hosted.replica, status, record),
     };
   }

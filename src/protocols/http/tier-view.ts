@@ -4,7 +4,7 @@ import type { MetadataImage, PartitionTier, Topic } from '../../cluster/metadata
 import type { Finding } from '../../operations/index.ts';
 import { gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
-import type { TierPartitionStatus, TierProblem, TierProblemKind } from '../../tier/index.ts';
+import type { TierPartitionStatus, TierProblem, TierProblemKind, TierStatus } from '../../tier/index.ts';
 import type { PartitionName, TierView, UploadLag, UploadView } from './admin-view.ts';
 import type { ObservedNode } from './observed-node.ts';
 
@@ -27,7 +27,7 @@ const SEVERITIES: Readonly<Record<TierProblemKind, 'warning' | 'error'>> = {
 
 const LAG_WARNING_MS = 600_000;
 const METRIC_TOPICS_MAX = 1000;
-const PROBLEMS_SHOWN_PER_KIND = 5;
+const SHOWN_PER_KIND = 5;
 
 export const NO_LAG: UploadLag = { records: 0, bytes: 0, ms: 0 };
 
@@ -54,10 +54,12 @@ function withMissingStore(node: TierNode, problems: readonly TierProblem[]): rea
 export class NodeTiers {
   readonly problems: readonly Omit<TierProblem, 'sinceMs'>[];
   readonly led: readonly TierPartitionStatus[];
+  readonly deletions: NonNullable<TierStatus['deletions']>;
   readonly #byPartition: ReadonlyMap<string, TierPartitionStatus>;
 
   constructor(node: TierNode) {
-    const { partitions, problems } = node.tier.status();
+    const { partitions, problems, deletions = [] } = node.tier.status();
+    this.deletions = deletions;
     this.problems = withMissingStore(node, problems);
     this.led = partitions;
     this.#byPartition = new Map(partitions.map((each) => [`${each.topic}/${each.partition}`, each]));
@@ -139,15 +141,25 @@ function lagFindings(led: readonly TierPartitionStatus[]): readonly Result[] {
   return [{ severity: 'warning', message, fix }];
 }
 
+/** Until then, `flotilla tier restore` can bring the records back. */
+function deletionFindings(deletions: NodeTiers['deletions'], now: number): readonly Result[] {
+  const retired = deletions.filter((each) => each.retired).slice(0, SHOWN_PER_KIND);
+  return retired.map(({ topic, dueMs }) => {
+    const when = dueMs === null ? 'after a notice' : `in ${(Math.max(0, dueMs - now) / 3_600_000).toFixed(1)} hours`;
+    return { severity: 'ok', message: `the objects of a former tier of ${topic} are deleted ${when}`, fix: null };
+  });
+}
+
 /** Empty on a node that has nothing to do with tiering. */
 export function tierFindings(node: TierNode): readonly Result[] {
   if (!usesTiering(node)) return [];
-  const { problems, led } = new NodeTiers(node);
-  const results = [...problemFindings(problems, PROBLEMS_SHOWN_PER_KIND), ...lagFindings(led)];
-  if (results.length > 0) return results;
+  const { problems, led, deletions } = new NodeTiers(node);
+  const results = [...problemFindings(problems, SHOWN_PER_KIND), ...lagFindings(led)];
+  const pending = deletionFindings(deletions, node.options.ports.clock.wallNow());
+  if (results.length > 0) return [...results, ...pending];
   const { records } = led.map(lagOf).reduce(addLag, NO_LAG);
   const message = `no known problem; tiered partitions led: ${led.length}, offsets not yet uploaded: ${records}`;
-  return [{ severity: 'ok', message, fix: null }];
+  return [{ severity: 'ok', message, fix: null }, ...pending];
 }
 
 interface TopicFigures {
