@@ -108,7 +108,8 @@ async function preparePartitions(plan: RescuePlan, store: Store, ports: Ports): 
   for (const planned of plan.partitions) {
     const { topicId, partition, best, logStart, isForced } = planned;
     const truncated = planned.truncated.find(({ node }) => node === store.identity.node);
-    if (truncated !== undefined) await persist(await open(planned), { truncateTo: offset(truncated.logEnd) });
+    if (truncated?.logEnd === 0) await persist(await open(planned), { reset: { end: offset(0), term: term(0) } });
+    else if (truncated !== undefined) await persist(await open(planned), { truncateTo: offset(truncated.logEnd) });
     else if (best === store.identity.node && (isForced || logStart > 0)) {
       const log = await open(planned);
       if (log.logStart < logStart && logStart <= log.logEnd) await persist(log, { logStart: offset(logStart) });

@@ -28,7 +28,8 @@ export function planPartition(
   const sure = isQuorum ? electableVoter(record, replicas) : mayLackMetadata ? null : eligibleReplica(record, replicas);
   const best = sure ?? bestCopy(record, holders);
   const needsRepair = holders.some(({ log }) => log.holes.length > 0);
-  if (sure !== null && !needsRepair) return null;
+  const lateCopies = holders.filter((holder) => best !== null && startsLate(holder, best.log));
+  if (sure !== null && !needsRepair && lateCopies.length === 0) return null;
   const logEnd = best?.log.logEnd ?? 0;
   const prefixes = holders.filter(({ log }) => best !== null && isPrefix(log.history, best.log.history));
   const complete = replicas.filter(isComplete).length;
@@ -51,8 +52,15 @@ export function planPartition(
     isForced: isQuorum && sure === null && best !== null,
     needsElection: sure === null && (!isQuorum || best === null),
     needsRepair,
-    truncated: best?.log.holes.length === 0 ? holders.flatMap((holder) => unfillableFrom(holder, best.log)) : [],
+    truncated: best?.log.holes.length === 0 ? holders.flatMap((holder) => lateCopies.includes(holder) ? { node: holder.node, logEnd: 0 } : unfillableFrom(holder, best.log)) : [],
   };
+}
+
+const firstOffset = ({ history }: LogCopy): number => history.terms[0]?.start ?? 0;
+
+/** A salvaged copy that has lost its oldest files would pass for a trimmed one, and as the leader have the others delete them too. */
+function startsLate({ directory, log }: Holder, best: LogCopy): boolean {
+  return directory === null && firstOffset(log) > Math.max(firstOffset(best), best.logStart, log.logStart);
 }
 
 /** A salvage gives a hole the term of the next batch. No copy that has those offsets in another term can fill it. */
@@ -104,7 +112,6 @@ function bestCopy(record: PartitionReport, holders: readonly Holder[]): Holder |
   const rank = (holder: Holder): number => ranks.get(holder) ?? 0;
   const preference = ({ node }: Holder): number =>
     record.replicas.includes(node) ? record.replicas.indexOf(node) : 1e9;
-  const firstOffset = ({ log }: Holder): number => log.history.terms[0]?.start ?? 0;
   const ranked = holders.toSorted(
     (left, right) =>
       rank(right) - rank(left) ||
@@ -112,7 +119,7 @@ function bestCopy(record: PartitionReport, holders: readonly Holder[]): Holder |
       Number(!record.replicas.includes(left.node)) - Number(!record.replicas.includes(right.node)) ||
       missingOffsets(left) - missingOffsets(right) ||
       Number(left.directory === null) - Number(right.directory === null) ||
-      (left.directory === null ? firstOffset(left) - firstOffset(right) : 0) ||
+      (left.directory === null ? firstOffset(left.log) - firstOffset(right.log) : 0) ||
       preference(left) - preference(right),
   );
   return ranked[0] ?? null;

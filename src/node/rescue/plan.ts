@@ -69,7 +69,7 @@ export interface PlannedPartition extends RescuedPartition {
   readonly hasCopy: boolean;
   /** Of a quorum partition: `best` becomes its only voter. */
   readonly isForced: boolean;
-  /** Salvaged copies that end at a hole which `best` cannot fill, and copy the rest from it. */
+  /** Salvaged copies that end at a hole which `best` cannot fill, or at 0 if they lack its oldest records. They copy the rest from it. */
   readonly truncated: readonly { readonly node: NodeId; readonly logEnd: number }[];
 }
 

@@ -1,6 +1,6 @@
 /** What a rescue must not delete, and the states from which it must still lead out. */
 import { expect, it } from 'vitest';
-import { removeTreeAtRest } from '../../../chaos/sim/index.ts';
+import { removeAtRest, removeTreeAtRest } from '../../../chaos/sim/index.ts';
 import { rescueCluster } from '../../../src/node/index.ts';
 import { Disaster, MODES } from './rescue-rig.ts';
 
@@ -162,6 +162,24 @@ it('replicates again what a salvaged copy lacks across a change of term', async 
   await disaster.expectHealthy();
   for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', 'late']);
   expect(partitions.flatMap(({ truncated }) => truncated)).toContainEqual({ node: 3, logEnd: 0 });
+});
+
+it('replicates again a salvaged copy that has lost its oldest segment, which as the leader would delete those records', async () => {
+  const disaster = await Disaster.ofThree({ segmentBytes: 200 });
+  const { cluster } = disaster;
+  const late = ['late1', 'late2', 'late3', 'late4'];
+  await disaster.sendToBoth(...late);
+  cluster.stopClients();
+  for (const node of [1, 2, 3]) await cluster.wait(cluster.stop(node));
+  disaster.damage(3);
+  const { disk } = cluster.machine(3);
+  removeTreeAtRest(disk, '/data/journal');
+  for (const path of disk.paths().filter((each) => /\/(orders|ledger)-.*\/0+\.\w+$/.test(each)))
+    removeAtRest(disk, path);
+  await disaster.rescue([1, 2, 3]);
+  await disaster.start(1, 2, 3);
+  await disaster.expectHealthy();
+  for (const topic of Object.keys(MODES)) expect(await disaster.values(topic)).toEqual(['early', ...late]);
 });
 
 it('empty nodes that were started before the rescue take the place of the lost ones', async () => {
