@@ -52,7 +52,12 @@ export function planPartition(
     isForced: isQuorum && sure === null && best !== null,
     needsElection: sure === null && (!isQuorum || best === null),
     needsRepair,
-    truncated: best?.log.holes.length === 0 ? holders.flatMap((holder) => lateCopies.includes(holder) ? { node: holder.node, logEnd: 0 } : unfillableFrom(holder, best.log)) : [],
+    truncated:
+      best?.log.holes.length === 0
+        ? holders.flatMap((holder) =>
+            lateCopies.includes(holder) ? { node: holder.node, logEnd: 0 } : unfillableFrom(holder, best.log),
+          )
+        : [],
   };
 }
 
