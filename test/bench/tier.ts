@@ -177,7 +177,8 @@ async function readWide({ cluster, store }: Bench, chunks: number): Promise<stri
   const rate = rateSince(since, WIDE.batches * BATCH.length);
   await client.close();
   const downloads = (store.proxy.counts().chunkGets - before) / chunks;
-  return `one consumer of ${WIDE.partitions} partitions: ${downloads.toFixed(2)} downloads for each of ${chunks} chunks, ${rate.toFixed(0)} MB/s`;
+  const each = `${downloads.toFixed(2)} downloads for each of ${chunks} chunks`;
+  return `one consumer of ${WIDE.partitions} partitions: ${each}, ${rate.toFixed(0)} MB/s`;
 }
 
 async function createOnFirstNodes(

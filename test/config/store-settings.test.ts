@@ -1,3 +1,4 @@
+/** The settings of a node's store: what is refused, and where a password may appear. */
 import { expect, it } from 'vitest';
 import { nodeConfig, readSettings, reportedSettings } from '../../src/config/index.ts';
 

@@ -1,3 +1,4 @@
+/** The guard on the store: its marker checks, its back-off and its limits, against the simulated store. */
 import { expect, it } from 'vitest';
 import { World } from '../../../chaos/sim/index.ts';
 import { GuardedStore } from '../../../src/tier/engine/store/index.ts';

@@ -1,4 +1,4 @@
-/** Durable steps on the files of a directory store. */
+/** Writes, renames and creates the files and folders of a directory store so that they survive a power loss. */
 import { mkdir, open, rename, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';

@@ -15,7 +15,8 @@ interface Entry {
 }
 
 const PAGE_ENTRIES = 1000;
-const STATS_AT_ONCE = 16;
+/** Each listens to the call's signal, and Node 20 warns above ten listeners. */
+const STATS_AT_ONCE = 8;
 
 export class DirectoryListing {
   readonly #root: string;

@@ -38,6 +38,7 @@ export class GuardedStore {
   readonly #options: GuardedStoreOptions;
   readonly #backoffs: Readonly<Record<Operation, Backoff>>;
   readonly #calls = new Set<AbortController>();
+  readonly #callsBySignal = new WeakMap<AbortSignal, Set<AbortController>>();
   #store: Promise<ObjectStore> | null = null;
   /** The store id whose marker was there when it was last read. */
   #confirmed: string | null = null;
@@ -97,9 +98,8 @@ export class GuardedStore {
   async #call<T>(lane: Lane, operation: Operation, call: StoreCall, request: Request<T>): Promise<T> {
     // oxlint-disable-next-line no-restricted-globals -- only the caller and `close` abort it
     const controller = new AbortController();
-    const abort = (): void => controller.abort();
-    if (this.#isClosed || call.signal?.aborted === true) abort();
-    call.signal?.addEventListener('abort', abort);
+    if (this.#isClosed || call.signal?.aborted === true) controller.abort();
+    const siblings = call.signal && this.#callsOf(call.signal).add(controller);
     this.#calls.add(controller);
     const hasTurn = await lane.enter(controller.signal);
     try {
@@ -108,8 +108,18 @@ export class GuardedStore {
     } finally {
       if (hasTurn) lane.leave();
       this.#calls.delete(controller);
-      call.signal?.removeEventListener('abort', abort);
+      siblings?.delete(controller);
     }
+  }
+
+  /** Many calls share a signal, and Node 20 warns above ten listeners. */
+  #callsOf(signal: AbortSignal): Set<AbortController> {
+    const known = this.#callsBySignal.get(signal);
+    if (known !== undefined) return known;
+    const calls = new Set<AbortController>();
+    this.#callsBySignal.set(signal, calls);
+    signal.addEventListener('abort', () => calls.forEach((call) => call.abort()));
+    return calls;
   }
 
   async #paced<T>(operation: Operation, signal: AbortSignal, request: Request<T>): Promise<T> {
