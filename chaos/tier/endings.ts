@@ -4,7 +4,7 @@
  *   T6  uploads, trims and deletions catch up; a store that hangs delays neither a write nor a read of the newest records
  *   T1  every recorded range is readable in the store
  */
-import { Consumer, Producer } from '../../src/client/index.ts';
+import { AdminClient, Consumer, Producer } from '../../src/client/index.ts';
 import { chunkKey, indexKeys } from '../../src/tier/format/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import { checked } from '../activity.ts';
@@ -13,10 +13,10 @@ import { violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import type { RecordedLog } from './recorded-log.ts';
 import type { TierChecks } from './tier-checks.ts';
-import { COPY_DISABLE } from './topic-churn.ts';
+import { COPY_DISABLE, setConfigs } from './topic-churn.ts';
 
 /** Several times the deadline of a call that hung, and the longest wait before its retry. */
-const CATCH_UP_MS = 180_000;
+const CATCH_UP_MS = 90_000;
 const POLL_MS = 250;
 /** Less than a Fetch waits for the store when no partition has records. */
 const LOCAL_MS = 450;
@@ -48,26 +48,42 @@ function findLag({ cluster }: Stage, { tier, ledger: { id, name } }: RecordedLog
   return isDue ? ['T6', `the leader of ${name} keeps [${oldest?.base},${oldest?.end}) on its disk`] : null;
 }
 
-function findProblem(stage: Stage, checks: TierChecks): Problem | null {
-  for (const log of checks.logs()) {
-    const problem = findDamage(checks, log) ?? findLag(stage, log);
-    if (problem !== null) return problem;
-  }
+/** A record that is still on disk has not been read back, so the store may have lost it without any node knowing. */
+function findLocal({ cluster }: Stage, { ledger: { id, name } }: RecordedLog): Problem | null {
+  const leader = cluster.replica(cluster.leader(id.topic, id.index) ?? 0, id.topic, id.index);
+  const isEmpty = leader !== null && leader.localStart === leader.logEnd;
+  return isEmpty ? null : ['T6', `the leader of ${name} keeps [${leader?.localStart},${leader?.logEnd}) on its disk`];
+}
+
+function findGarbage(stage: Stage, checks: TierChecks): Problem | null {
   const [key] = checks.garbage();
   if (key !== undefined) return ['T6', `${key} is released, but still in the store`];
   const [retired] = stage.cluster.image()?.tiers.retired.values() ?? [];
   return retired === undefined ? null : ['T6', `the metadata keeps a retired tier of ${retired.topicName}`];
 }
 
+/** First with the topics' own local retention. Then the operator lowers that, until only the store has the records. */
 export async function tierCatchesUp(stage: Stage, checks: TierChecks): Promise<void> {
-  const { cluster } = stage;
+  const inAnyLog = (find: (log: RecordedLog) => Problem | null): Problem | null =>
+    checks.logs().reduce<Problem | null>((found, log) => found ?? find(log), null);
+  await untilNone(stage, () => inAnyLog((log) => findLag(stage, log)));
+  const admin = new AdminClient(stage.cluster.client('tier-operator'));
+  for (const topic of new Set(checks.logs().map(({ ledger }) => ledger.id.topic)))
+    await stage.wait(setConfigs(admin, topic, { [COPY_DISABLE]: null, 'local.retention.ms': '1' }));
+  await untilNone(
+    stage,
+    () => inAnyLog((log) => findLocal(stage, log) ?? findDamage(checks, log)) ?? findGarbage(stage, checks),
+  );
+  for (const invariant of ['T1', 'T6']) checked(invariant, checks.logs().length);
+}
+
+async function untilNone({ cluster }: Stage, find: () => Problem | null): Promise<void> {
   const deadline = cluster.world.now() + CATCH_UP_MS;
-  for (let problem = findProblem(stage, checks); problem !== null; problem = findProblem(stage, checks)) {
+  for (let problem = find(); problem !== null; problem = find()) {
     if (cluster.world.now() > deadline)
       violated(problem[0], `${CATCH_UP_MS} ms after faults ended, ${problem[1]}${describeCluster(cluster)}`);
     await cluster.run(POLL_MS);
   }
-  for (const invariant of ['T1', 'T6']) checked(invariant, checks.logs().length);
 }
 
 /** One consumer reads the end of a partition of `topic`, and the start of all others. */

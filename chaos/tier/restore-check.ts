@@ -1,13 +1,8 @@
 /** T5: after the cluster is gone, a restore from its store returns every recorded record at or above the log start. */
 import { BackupError } from '../../src/backup/index.ts';
 import { restoreTier } from '../../src/backup/tier/index.ts';
-import type { KafkaClient } from '../../src/client/index.ts';
-import { checked } from '../activity.ts';
-import { recordsOf } from '../backup/log-view.ts';
-import { readPartition } from '../checkers/index.ts';
 import { Stage, violated } from '../workload/index.ts';
-import { recordId } from '../workload/record-content.ts';
-import type { RecordedLog } from './recorded-log.ts';
+import { readsRecorded } from './read-recorded.ts';
 import type { TierChecks } from './tier-checks.ts';
 
 const RESTORE_MS = 300_000;
@@ -35,23 +30,5 @@ export async function restoresFromStore({ cluster, markers }: Stage, checks: Tie
     await cluster.wait(restored, RESTORE_MS);
     markers.reach('tier-restored');
   }
-  for (const log of logs) await cluster.wait(compare(client, log), RESTORE_MS);
-}
-
-async function compare(client: KafkaClient, log: RecordedLog): Promise<void> {
-  const { id, name } = log.ledger;
-  for (const isolation of ['uncommitted', 'committed'] as const) {
-    const found = await readPartition(client, id.topic, id.index, isolation);
-    for (const { batch, outcome } of log.from(log.start))
-      for (const record of recordsOf(batch.bytes).filter(({ offset }) => offset >= log.start)) {
-        const expected = isolation === 'committed' && outcome === 'abort' ? 'nothing' : recordId(record);
-        const value = found.get(record.offset) ?? 'nothing';
-        checked('T5');
-        if (value !== expected)
-          violated(
-            'T5',
-            `a read_${isolation} of the restored ${name}@${record.offset} gives ${value}, not ${expected}`,
-          );
-      }
-  }
+  for (const log of logs) await cluster.wait(readsRecorded(client, log, 'T5'), RESTORE_MS);
 }

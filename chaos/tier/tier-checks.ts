@@ -4,7 +4,7 @@
  *   T1  a replica trims only what the log start has passed, or what is intact in the store and was read back
  *   T2  no leader writes below the tiered end, or continues a log that differs there
  *   T4  an object is deleted only when the metadata has released it, and a notice has said so for long enough
- *   T6  a node has a bounded number of calls and bytes waiting for the store
+ *   T6  a node has a bounded number of calls waiting for the store
  */
 import { isDeepStrictEqual } from 'node:util';
 import { offset as toOffset, termBefore } from '../../raft/index.ts';
@@ -22,8 +22,8 @@ import type { Stage } from '../workload/index.ts';
 import { RecordedLog } from './recorded-log.ts';
 import { StoreHistory } from './store-history.ts';
 
-/** For each node. A simulated chunk has a few kilobytes. */
-const PENDING_MAX = { calls: 100, bytes: 64 << 20 };
+/** For each node. Each call holds at most one object. */
+const PENDING_MAX = 100;
 
 interface Trim {
   readonly node: number;
@@ -189,7 +189,7 @@ export class TierChecks {
     const pending = node === 0 ? undefined : this.history.store.pending.get(this.#stage.cluster.host(node));
     if (pending === undefined || pending.calls === 0) return;
     checked('T6');
-    if (pending.calls > PENDING_MAX.calls || pending.bytes > PENDING_MAX.bytes)
-      violated('T6', `node ${node} has ${pending.calls} calls for ${pending.bytes} bytes waiting for the store`);
+    if (pending.calls > PENDING_MAX)
+      violated('T6', `node ${node} has ${pending.calls} calls waiting for the store`);
   }
 }

@@ -10,6 +10,7 @@ import { RecordLedger } from '../checkers/index.ts';
 import { startLateSharer, TopicRacer } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { servesWithoutStore, tierCatchesUp } from './endings.ts';
+import { readsRecorded } from './read-recorded.ts';
 import { restoresFromStore } from './restore-check.ts';
 import type { TieringShape } from './shape.ts';
 import { TierChecks } from './tier-checks.ts';
@@ -20,6 +21,8 @@ import { CHURNED_TOPIC, setConfigs, TopicChurn } from './topic-churn.ts';
 const TOPICS = ['t', 's', 'f', 'r', 'x', 'i', 'o', 'events', 'due'];
 const SHARED_TOPIC = 'h';
 const SHARER_DELAY_MS = 3000;
+/** The cleaner is what closes a segment after `segment.ms`. */
+const CLEANER_BACKOFF = { key: 'log.cleaner.backoff.ms', value: '400' };
 
 export class Tiering {
   readonly checks: TierChecks;
@@ -39,6 +42,7 @@ export class Tiering {
     const stage = this.#stage;
     const { cluster, admin, history, workers } = stage;
     const configs = { ...this.#shape.configs, 'remote.storage.enable': 'true' };
+    await stage.wait(admin.alterConfigs({ kind: 'broker', node: null }, [CLEANER_BACKOFF]));
     for (const name of TOPICS) {
       const topic = cluster.image()?.topicsByName.get(name);
       if (topic === undefined || topic.configs.has('cleanup.policy')) continue;
@@ -62,8 +66,11 @@ export class Tiering {
 
   /** After the final read, because it writes records that the history does not know. */
   async audit(): Promise<void> {
-    await tierCatchesUp(this.#stage, this.checks);
-    await servesWithoutStore(this.#stage, this.checks, 't');
+    const [stage, checks] = [this.#stage, this.checks];
+    await tierCatchesUp(stage, checks);
+    const client = stage.cluster.client('tier-auditor');
+    await stage.cluster.wait(Promise.all(checks.logs().map((log) => readsRecorded(client, log, 'T3'))));
+    await servesWithoutStore(stage, checks, 't');
   }
 
   /** It kills the cluster. */
