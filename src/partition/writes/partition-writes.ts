@@ -33,7 +33,7 @@ import type { ProducerTracker } from '../producers/producer-tracker.ts';
 import type { QueueHooks } from '../queue-hooks.ts';
 import { RefusedBatches } from './refused-batches.ts';
 import { findOriginal } from './repeated-batch.ts';
-import type { Original, RunSteps } from './repeated-batch.ts';
+import type { ComparedPartition, Original, RunSteps } from './repeated-batch.ts';
 import type { AbortMemory } from '../transactions/abort-memory.ts';
 import { TransactionGate } from '../transactions/transaction-gate.ts';
 import type { HeldWrite } from '../transactions/transaction-gate.ts';
@@ -47,7 +47,7 @@ export interface Leading {
 }
 
 /** The partition as its writes see it. */
-export interface WrittenPartition {
+export interface WrittenPartition extends ComparedPartition {
   readonly id: { readonly topic: string };
   readonly replica: Replica;
   readonly settings: PartitionSettings;
@@ -264,9 +264,8 @@ export class PartitionWrites {
     const { admitted, acks, origin, done } = write;
     const known = origin.internal || origin.isVerified === true ? bySequence : write.original;
     if (known != null) return this.#answerDuplicate(known, acks, done);
-    const { producers, replica } = this.#partition;
-    const candidates = producers.state.withSequencesOf(producer);
-    const found = findOriginal(replica.log, admitted.batch, candidates, this.#hooks.runSteps ?? finish);
+    const candidates = this.#partition.producers.state.withSequencesOf(producer);
+    const found = findOriginal(this.#partition, admitted.batch, candidates, this.#hooks.runSteps ?? finish);
     if (!(found instanceof Promise)) return this.#place({ ...write, original: found });
     const comparison = this.#comparing.begin(producer, this.#held(write));
     void Promise.allSettled([found]).then(([result]) => {

@@ -16,28 +16,32 @@ import {
 } from '../../../storage/batch/index.ts';
 import type { RawRecord } from '../../../storage/batch/index.ts';
 import { RangeDamaged } from '../../../storage/index.ts';
-import type { BatchRun, ReplicaLog, Steps } from '../../../storage/index.ts';
+import type { BatchRun, ReadLimit, Steps } from '../../../storage/index.ts';
+import type { Partition } from '../partition.ts';
 import type { ProducerBatch } from '../producers/producer.ts';
 
 export type RunSteps = <Result>(steps: Steps<Result>) => Result | Promise<Result>;
+
+export type ComparedPartition = Pick<Partition, 'replica' | 'firstOffset' | 'readStore'>;
 
 /** Null: the batch differs from every stored one with its sequences. */
 export type Original = ProducerBatch | null;
 
 /**
  * The first of `candidates` that `batch` may repeat. Answers at once if that takes no disk read and little work. Rejects with
- * the log's failure.
+ * the failure of the log, or of the store if only that has the candidate.
  */
 export function findOriginal(
-  log: ReplicaLog,
+  partition: ComparedPartition,
   batch: Buffer,
   [candidate, ...others]: readonly ProducerBatch[],
   run: RunSteps,
 ): Original | Promise<Original> {
   if (candidate === undefined) return null;
-  if (candidate.base < log.logStart) return candidate;
+  if (candidate.base < partition.firstOffset) return candidate;
+  const { log } = partition.replica;
   const decide = (isNew: boolean): Original | Promise<Original> =>
-    isNew ? findOriginal(log, batch, others, run) : candidate;
+    isNew ? findOriginal(partition, batch, others, run) : candidate;
   const compare = ({ positions, buffers }: BatchRun): Original | Promise<Original> => {
     const [position] = positions;
     if (position?.base !== candidate.base) return candidate;
@@ -45,12 +49,35 @@ export function findOriginal(
     return isNew instanceof Promise ? isNew.then(decide) : decide(isNew);
   };
   const limit = { end: offset(candidate.end), bytesMax: byteCount(1), atLeastOne: true, failsAtHole: true };
+  const isOnlyTiered = (): boolean => partition.firstOffset <= candidate.base && candidate.base < log.logStart;
+  const compareTiered = (): Promise<Original> => withTieredRun(partition, candidate.base, limit, compare);
+  if (isOnlyTiered()) return compareTiered();
   const read = log.read(offset(candidate.base), limit);
   if (!(read instanceof Promise)) return compare(read);
-  return read.then(compare, (error: unknown) => {
-    if (error instanceof RangeDamaged) return candidate;
-    throw error;
-  });
+  return read.then(
+    (found) => (isOnlyTiered() ? compareTiered() : compare(found)),
+    (error: unknown) => {
+      if (isOnlyTiered()) return compareTiered();
+      if (error instanceof RangeDamaged) return candidate;
+      throw error;
+    },
+  );
+}
+
+async function withTieredRun(
+  partition: ComparedPartition,
+  from: number,
+  limit: ReadLimit,
+  use: (run: BatchRun) => Original | Promise<Original>,
+): Promise<Original> {
+  const stored = await partition.readStore(from, limit, { name: '', isSampling: true });
+  if (stored.kind !== 'run')
+    throw new Error(`cannot compare with the batch at ${from}: ${'reason' in stored ? stored.reason : stored.kind}`);
+  try {
+    return await use(stored.run);
+  } finally {
+    stored.run.release();
+  }
 }
 
 /** Whether a record of `stored` is not the one at its place in `sent`. */
