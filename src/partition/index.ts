@@ -12,7 +12,7 @@ export type {
 } from './outcome.ts';
 export type { ForwardMark } from './producers/forward-marks.ts';
 export type { QueueHooks } from './queue-hooks.ts';
-export type { StoreReader, TierHooks, TierRead, TierRun, TierSearch, TierSource } from './tier-hooks.ts';
+export type { StoreReader, TierRead, TierRun, TierSearch, TierSource } from './tier-hooks.ts';
 export { claimedProducer, TV2_SINCE } from './writes/partition-writes.ts';
 export type { SequencedBatch } from './producers/producer.ts';
 export type { DescribedProducer } from './producers/producer-state.ts';

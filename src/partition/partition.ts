@@ -99,7 +99,7 @@ export interface PartitionHooks {
   readonly producerPeers?: (id: PartitionId) => ProducerPeers;
   readonly producerMemory?: ProducerMemory;
   readonly abortMemory?: AbortMemory;
-  readonly tier?: TierHooks;
+  readonly tier?: TierHooks<Partition>;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
   /** Whether it cannot commit without nodes that are low on disk space. */
@@ -548,7 +548,7 @@ export class Partition {
     return orStorageRefusal(findLargestInTiers(this.#searching(), end));
   }
 
-  #searching(): Searching {
+  #searching(): Searching<Partition> {
     return { partition: this, reader: this.#hooks.tier?.reader ?? null, runSteps: this.#hooks.runSteps ?? finish };
   }
 

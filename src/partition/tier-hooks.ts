@@ -4,22 +4,23 @@
  *
  * A slot is null until the engine has loaded, and always on a node without a store. `Partition.tier` does not depend on the
  * engine, so a tiered partition refuses with `tier-unavailable` whatever needs an empty slot.
+ *
+ * `Partition` is a type parameter here, because partition.ts imports this file.
  */
 import type { Offset } from '../../raft/index.ts';
 import type { BatchRun, ReadLimit, TimestampedOffset } from '../../storage/index.ts';
 import type { PartitionTier } from '../cluster/metadata/index.ts';
 import type { TierUnavailable } from './outcome.ts';
-import type { Partition } from './partition.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 import type { ImportWait } from './writes/partition-import.ts';
 
-export interface TierHooks {
-  reader: TierReader | null;
-  maintenance: TierMaintenance | null;
+export interface TierHooks<Partition> {
+  reader: TierReader<Partition> | null;
+  maintenance: TierMaintenance<Partition> | null;
 }
 
 /** For tiered partitions that this node leads. */
-export interface TierMaintenance {
+export interface TierMaintenance<Partition> {
   /** The partition wants a higher log start. It is committed in a later turn. */
   wake(partition: Partition): void;
   enforceRetention(partition: Partition): void;
@@ -27,7 +28,7 @@ export interface TierMaintenance {
 }
 
 /** A partition, and its tier when the call began. */
-export interface TierSource {
+export interface TierSource<Partition> {
   readonly partition: Partition;
   readonly tier: PartitionTier;
 }
@@ -65,20 +66,20 @@ export interface TierSearch {
   readonly end: number;
 }
 
-export interface TierReader {
+export interface TierReader<Partition> {
   /** Never waits. It starts the download, and calls `wakeReaders` when it should be asked again. */
-  read(source: TierSource, request: TierRead): TierRun | TierUnavailable;
+  read(source: TierSource<Partition>, request: TierRead): TierRun | TierUnavailable;
   /** The reader is still at `from`, but has no room for records now. */
-  keep(source: TierSource, from: number, reader: string): void;
+  keep(source: TierSource<Partition>, from: number, reader: string): void;
   /** Repeats `attempt` for a few seconds at most, while it waits for a download. */
   wait<Result>(partition: Partition, attempt: () => Result | TierUnavailable): Promise<Result | TierUnavailable>;
   /** The first result of `inBatches`, which is called for each chunk that may match. */
   findTimestamp(
-    source: TierSource,
+    source: TierSource<Partition>,
     search: TierSearch,
     inBatches: (batches: Buffer) => Promise<TimestampedOffset | null>,
   ): Promise<TimestampedOffset | TierUnavailable | null>;
-  largestTimestamp(source: TierSource, search: TierSearch): Promise<number | TierUnavailable | null>;
+  largestTimestamp(source: TierSource<Partition>, search: TierSearch): Promise<number | TierUnavailable | null>;
 }
 
 /** A topic may have lost records to retention before it was tiered, so an empty tier says nothing about the disk. */

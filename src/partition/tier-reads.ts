@@ -6,8 +6,8 @@ import { firstRecordInBatches } from '../../storage/index.ts';
 import type { BatchRun, TimestampedOffset } from '../../storage/index.ts';
 import type { PartitionTier } from '../cluster/metadata/index.ts';
 import type { PartitionRead, PartitionRefusal, TierUnavailable } from './outcome.ts';
-import type { Partition } from './partition.ts';
 import type { TierReader, TierSearch } from './tier-hooks.ts';
+import type { WrittenPartition } from './writes/partition-writes.ts';
 import type { RunSteps } from './writes/repeated-batch.ts';
 
 export const NO_ENGINE: TierUnavailable = {
@@ -17,14 +17,24 @@ export const NO_ENGINE: TierUnavailable = {
 
 export type Search = TimestampedOffset | PartitionRefusal | null;
 
-export interface Searching {
+interface TieredPartition extends Pick<WrittenPartition, 'replica' | 'leading' | 'firstOffset' | 'notServing'> {
+  readonly id: { readonly topic: string; readonly index: number };
+  readonly tier: PartitionTier | null;
+  readonly localStart: number;
+}
+
+export interface Searching<Partition> {
   readonly partition: Partition;
-  readonly reader: TierReader | null;
+  readonly reader: TierReader<Partition> | null;
   readonly runSteps: RunSteps;
 }
 
 /** The first record with a timestamp of at least `timestamp`, below `end`. Rejects with the log's failure. */
-export async function findInTiers(searching: Searching, timestamp: number, end: number): Promise<Search> {
+export async function findInTiers<Partition extends TieredPartition>(
+  searching: Searching<Partition>,
+  timestamp: number,
+  end: number,
+): Promise<Search> {
   const { partition, runSteps } = searching;
   for (let start = 0; ;) {
     const { localStart, firstOffset } = partition;
@@ -45,7 +55,10 @@ export async function findInTiers(searching: Searching, timestamp: number, end: 
 }
 
 /** The first record with the largest timestamp, below `end`. Rejects with the log's failure. */
-export async function findLargestInTiers(searching: Searching, end: number): Promise<Search> {
+export async function findLargestInTiers<Partition extends TieredPartition>(
+  searching: Searching<Partition>,
+  end: number,
+): Promise<Search> {
   const { partition } = searching;
   const local = await partition.replica.log.findMaxTimestamp(toOffset(end), partition.firstOffset);
   const search = {
@@ -61,10 +74,10 @@ export async function findLargestInTiers(searching: Searching, end: number): Pro
 }
 
 /** Needs neither the engine nor the store if the metadata shows that no range can match. */
-async function inStore<Found>(
-  { partition, reader }: Searching,
+async function inStore<Partition extends TieredPartition, Found>(
+  { partition, reader }: Searching<Partition>,
   { timestamp, start, end }: TierSearch,
-  search: (reader: TierReader, tier: PartitionTier) => Promise<Found | TierUnavailable | null>,
+  search: (reader: TierReader<Partition>, tier: PartitionTier) => Promise<Found | TierUnavailable | null>,
 ): Promise<Found | PartitionRefusal | null> {
   const { tier, id } = partition;
   if (tier === null || start >= end) return null;
@@ -113,7 +126,7 @@ export function prependRun(empty: BatchRun, read: PartitionRead): PartitionRead 
 }
 
 /** About how many bytes of the log lie only in the store. */
-export function bytesOnlyInStore({ tier, firstOffset, localStart }: Partition): number {
+export function bytesOnlyInStore({ tier, firstOffset, localStart }: TieredPartition): number {
   let bytes = 0;
   for (const { base, end, bytes: all } of tier?.ranges ?? [])
     bytes += (all * Math.max(0, Math.min(end, localStart) - Math.max(base, firstOffset))) / (end - base);

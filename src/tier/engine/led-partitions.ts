@@ -19,7 +19,7 @@ import { Uploads } from './upload/uploads.ts';
 /** The checks that this node waits for at a time. */
 const CHECKS_MAX = 16;
 
-export class LedPartitions implements TierPart, TierMaintenance {
+export class LedPartitions implements TierPart, TierMaintenance<Partition> {
   readonly #shared: Shared;
   readonly #led = new Map<Partition, LedPartition>();
   /** Those that are to advance before the next tick. */

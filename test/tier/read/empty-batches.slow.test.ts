@@ -14,7 +14,10 @@ it('reads past chunks that have only empty batches', () =>
     const configs = { 'remote.storage.enable': 'true', 'retention.ms': '-1', ...TRIMMED };
     await stage.wait(admin.create([{ name: 't', partitions: 1, topicId: place.topicId, termAbove: 1, configs }]));
     for (let from = 0; from < 100; from += 10) {
-      const records = buildBatch({ baseOffset: from + 3, records: [{ key: null, value: Buffer.from(valueAt(from)), timestamp: 1 }] });
+      const records = buildBatch({
+        baseOffset: from + 3,
+        records: [{ key: null, value: Buffer.from(valueAt(from)), timestamp: 1 }],
+      });
       await stage.wait(admin.append({ ...place, from, records, end: from + 10 }));
     }
     await stage.wait(admin.endPartition({ ...place, commit: [], logStart: 0 }));

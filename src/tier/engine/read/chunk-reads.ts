@@ -4,12 +4,12 @@
  */
 import { offset } from '../../../../raft/index.ts';
 import { rangeAt } from '../../../cluster/metadata/index.ts';
-import type { TierRead, TierRun, TierSource, TierUnavailable } from '../../../partition/index.ts';
+import type { TierRead, TierRun, TierUnavailable } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import { chunkAt } from '../../format/index.ts';
 import { sliceChunk } from './chunk-slice.ts';
 import { groupOf, isUnavailable, unrecorded, valueOf } from './downloads.ts';
-import type { ChunkClaim, ChunkDownload, Downloads } from './downloads.ts';
+import type { ChunkClaim, ChunkDownload, Downloads, TierSource } from './downloads.ts';
 
 const PREFETCHED_MAX = 4;
 /** Of one reader in one partition. The members of a RocketMQ group may read at several offsets. */

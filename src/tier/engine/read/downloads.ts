@@ -1,7 +1,7 @@
 /** The chunks and indexes of a node's readers, each kind in a cache of its own. */
 import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
 import { memoryBudget } from '../../../config/index.ts';
-import type { Partition, PartitionId, TierSource, TierUnavailable } from '../../../partition/index.ts';
+import type { Partition, PartitionId, TierSource as HookedSource, TierUnavailable } from '../../../partition/index.ts';
 import { describeStoreError, isStoreError, sleep } from '../../../platform/ports/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import { loadChunk, loadIndex } from '../../format/index.ts';
@@ -19,6 +19,8 @@ const ENTRY_BYTES = 1024;
 const ABORT_BYTES = 64;
 /** For claims that are released as soon as they are used. */
 const BRIEF_MS = 1000;
+
+export type TierSource = HookedSource<Partition>;
 
 export interface LoadedChunk {
   readonly contents: Buffer;

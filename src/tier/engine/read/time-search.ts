@@ -1,11 +1,11 @@
 /** Searches by time: the range by the metadata, the chunk by the index, the record by the batches. Timestamps need not rise. */
 import type { TimestampedOffset } from '../../../../storage/index.ts';
 import type { TierRange } from '../../../cluster/metadata/index.ts';
-import type { TierSearch, TierSource, TierUnavailable } from '../../../partition/index.ts';
+import type { TierSearch, TierUnavailable } from '../../../partition/index.ts';
 import { chunkBatches } from '../../format/index.ts';
 import type { RangeIndex, TierChunk } from '../../format/index.ts';
 import { isUnavailable } from './downloads.ts';
-import type { Downloads, LoadedChunk } from './downloads.ts';
+import type { Downloads, LoadedChunk, TierSource } from './downloads.ts';
 
 /** All searches of a node share one reader's part of the cache. */
 const READER = 'searches';
