@@ -66,7 +66,8 @@ const SERVERS = new Map([
 
 /** SeaweedFS accepts a bucket before it can store an object. */
 async function createBucket(host: string, bucket: string, keys: Keys): Promise<boolean> {
-  for (const [path, body] of [[`/${bucket}`], [`/${bucket}/probe`, 'ready']]) {
+  for (const path of [`/${bucket}`, `/${bucket}/probe`]) {
+    const body = path.endsWith('/probe') ? 'ready' : '';
     const { headers } = aws4.sign({ service: 's3', host, method: 'PUT', path, body }, keys);
     const request = { method: 'PUT', headers: headers as Record<string, string>, body };
     const { status } = await fetch(`http://${host}${path}`, request);

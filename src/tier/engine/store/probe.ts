@@ -105,8 +105,9 @@ export class StoreProbe {
         return await work(await this.#store.open(), call);
       } catch (error) {
         if (!isStoreError(error)) throw error;
-        if (error.kind !== 'unreachable' || attempt === ATTEMPTS || leftMs() < TEST_MS / 2)
-          return `node ${config.node} cannot use the store: ${describeStoreError(error)}`;
+        if (error.kind === 'unreachable' && attempt < ATTEMPTS && leftMs() >= TEST_MS / 2) continue;
+        this.#store.onFailure?.();
+        return `node ${config.node} cannot use the store: ${describeStoreError(error)}`;
       }
     }
   }
