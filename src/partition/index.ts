@@ -60,6 +60,9 @@ export {
   isServedElsewhere,
   majorityOf,
 } from './recovery/unfilled-holes.ts';
+export { gapBatch } from './recovery/gap-batches.ts';
+export { GapPlanner } from './recovery/gap-planner.ts';
+export type { StoreLoss } from './tier-hooks.ts';
 export { GapRecovery } from './recovery/gap-recovery.ts';
 export { GapWriter } from './recovery/gap-writer.ts';
 export { endsSpan, extendSpan } from './recovery/transaction-spans.ts';

@@ -11,12 +11,15 @@ import type { Offset } from '../../raft/index.ts';
 import type { BatchRun, ReadLimit, TimestampedOffset } from '../../storage/index.ts';
 import type { PartitionTier } from '../cluster/metadata/index.ts';
 import type { TierUnavailable } from './outcome.ts';
+import type { GapPlan } from './recovery/gap-planner.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 import type { ImportWait } from './writes/partition-import.ts';
 
 export interface TierHooks<Partition> {
   reader: TierReader<Partition> | null;
   maintenance: TierMaintenance<Partition> | null;
+  /** Reads everything below the leader's local start. With `skipsVerify`, it only confirms what its last search found. */
+  findLoss: ((partition: Partition, skipsVerify: boolean) => Promise<StoreLoss>) | null;
 }
 
 /** For tiered partitions that this node leads. */
@@ -26,6 +29,12 @@ export interface TierMaintenance<Partition> {
   enforceRetention(partition: Partition): void;
   importWait(partition: Partition): ImportWait | null;
 }
+
+export type StoreLoss =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'unavailable'; readonly reason: string }
+  /** `damage` names the first bad object. */
+  | { readonly kind: 'lost'; readonly plan: GapPlan; readonly damage: string };
 
 /** A partition, and its tier when the call began. */
 export interface TierSource<Partition> {

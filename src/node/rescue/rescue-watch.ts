@@ -177,7 +177,13 @@ export class RescueWatch {
       // A survivor that has stopped again may have the only intact copy.
       const lost = this.#node.image().rescue?.lost ?? [];
       const unasked = record.replicas.filter((node) => lost.includes(node) && !isLive(brokers.get(node)));
-      const outcome = await this.#recovery.run(record.leader, { topicId, index: partition, within, unasked });
+      const outcome = await this.#recovery.run(record.leader, {
+        topicId,
+        index: partition,
+        within,
+        unasked,
+        skipsStore: true,
+      });
       // 409: nothing is damaged any more, or the damage is not what the plan named. The status shows what is left.
       const isOver = outcome.kind === 'accepted' || outcome.status === 409;
       this.#obstacle = isOver ? null : `${topic}-${partition}: ${outcome.error}`;

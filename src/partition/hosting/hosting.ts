@@ -151,7 +151,7 @@ const ALL_TERMS = term(2 ** 31 - 1);
 export class Hosting {
   readonly traffic = new Traffic();
   readonly withheld: WithheldTopics;
-  readonly tierHooks: TierHooks<Partition> = { maintenance: null, reader: null };
+  readonly tierHooks: TierHooks<Partition> = { maintenance: null, reader: null, findLoss: null };
   readonly #options: HostingOptions;
   readonly #hooks: PartitionHooks;
   readonly #entries = new Map<GroupId, Entry>();

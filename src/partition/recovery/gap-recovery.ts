@@ -21,6 +21,7 @@ import type { Rpc } from '../../replication/rpc/index.ts';
 import { REQUEST_TIMEOUT } from '../hosting/controller-requests.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import type { Partition } from '../partition.ts';
+import { NO_ENGINE } from '../tier-reads.ts';
 import { gapRuns } from './gap-batches.ts';
 import type { GapPlan, LastBatch } from './gap-planner.ts';
 import type { GapWriter } from './gap-writer.ts';
@@ -73,7 +74,7 @@ export interface GapRecoveryPorts {
   readonly client: Pick<ControllerClient, 'ask'>;
   readonly sink: LogSink;
   readonly rpc: Pick<Rpc, 'call' | 'serve'>;
-  readonly hosting: Pick<Hosting, 'use'>;
+  readonly hosting: Pick<Hosting, 'use' | 'tierHooks'>;
   readonly repairs: Pick<LogRepairs, 'repairNow'>;
   readonly gaps: Pick<GapWriter, 'write'>;
   readonly image: () => MetadataImage;
@@ -159,7 +160,7 @@ export class GapRecovery {
     const damage = await this.#findDamage(partition, replicas, request, release);
     if ('kind' in damage) return damage;
     if (partition.leading?.term !== term) return changed();
-    if (damage.holes.length === 0) return noLoss(self.node);
+    if (damage.holes.length === 0) return this.#recoverStore(partition, term, request);
     const tieredEnd = partition.tier?.tieredEnd ?? 0;
     if (damage.holes.some(({ base }) => base < tieredEnd)) return refused(503, inTheStore(tieredEnd));
     const isAllowed = ({ base, end }: Hole): boolean =>
@@ -186,6 +187,23 @@ export class GapRecovery {
     if (partition.leading?.term !== term) return changed();
     if (release === undefined) partition.queueHooks?.repeatSchedules();
     return this.#giveUp(partition, term, followers, plan, loss, release);
+  }
+
+  /** The disks have no hole left, but the store may have lost records that they no longer have. */
+  async #recoverStore(partition: Partition, term: number, request: Request): Promise<LossOutcome> {
+    const { self, hosting } = this.#ports;
+    const { findLoss } = hosting.tierHooks;
+    if (request.skipsStore === true || partition.firstOffset >= partition.localStart) return noLoss(self.node);
+    const found = findLoss === null ? NO_ENGINE : await findLoss(partition, request.skipsVerify === true);
+    if (partition.leading?.term !== term) return changed();
+    if (found.kind === 'none') return noLoss(self.node);
+    if (found.kind !== 'lost') return refused(503, `${found.reason}: nothing was given up, retry`);
+    const loss = {
+      ...describeLoss(self.node, partition, { holes: [], unasked: [] }, found.plan),
+      damage: found.damage,
+    };
+    if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
+    return this.#giveUp(partition, term, [], found.plan, loss);
   }
 
   /** An index that waits at a hole cannot log its schedules again: later records may have changed or deleted them. */

@@ -107,7 +107,8 @@ export class GapWriter {
     progress.isChecking = true;
     await this.write(partition, gaps);
     const { leading, id } = partition;
-    const logStart = partition.replica.lowWatermark ?? 0;
+    // Readers of the store need the gaps below the local start.
+    const logStart = Math.min(partition.replica.lowWatermark ?? 0, partition.firstOffset);
     if (leading !== null && gaps.some(({ end }) => end <= logStart)) {
       const place = { topicId: id.topicId, partition: id.index, leaderTerm: leading.term };
       // If this fails, the next check repeats it.

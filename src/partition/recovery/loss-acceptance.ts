@@ -132,7 +132,7 @@ export class LossAcceptance {
         ?.partitions[index]?.lossy.some(({ node, failed }) => failed && isLive(brokers.get(node))) !== true;
     const hadHoles = hasHoles();
     if (hadHoles) await this.#ports.waiters.until(areRebuilt, REBUILDS_WAIT_MS);
-    const outcome = await this.#recoverOnLeader({ topicId, index, unasked: view.unasked });
+    const outcome = await this.#recoverOnLeader({ topicId, index, unasked: view.unasked, skipsStore: true });
     if (outcome.kind === 'accepted') {
       const { node, damage, aside } = outcome.accepted;
       const accepted = {

@@ -6,6 +6,8 @@ export interface LossOptions {
   readonly isDryRun?: boolean;
   /** Deals only with the damage that is known already. */
   readonly skipsVerify?: boolean;
+  /** Leaves out the records that only the store of a tiered topic has. */
+  readonly skipsStore?: boolean;
   /** Refuses if any other replica cannot be asked. */
   readonly unasked?: readonly number[];
   /** Refuses if damage outside these ranges would be given up. */

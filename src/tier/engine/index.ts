@@ -9,16 +9,23 @@ import { TierAdoption } from './leader/index.ts';
 import { LedPartitions } from './led-partitions.ts';
 import { TierProblems } from './problems.ts';
 import { createReads } from './read/index.ts';
+import { LossSearch } from './scrub/loss-search.ts';
+import { Scrub } from './scrub/scrub.ts';
+import { UnknownTiers } from './scrub/unknown-tiers.ts';
 import { GuardedStore, StoreWatch } from './store/index.ts';
 
 /** In the order in which they see an image. */
 function createParts(context: TierContext): readonly TierPart[] {
+  const led = new LedPartitions(context);
   return [
     new StoreWatch(context),
     new TierAdoption(context),
-    new LedPartitions(context),
+    led,
     createReads(context),
     new Deletion(context),
+    new Scrub(context, led),
+    new UnknownTiers(context),
+    new LossSearch(context),
   ];
 }
 

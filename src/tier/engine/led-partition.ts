@@ -1,6 +1,7 @@
 /** What the leader of a tiered partition does: it commits the log start, uploads, has the uploads checked, and trims the disks. */
 import { offset, termBefore } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
+import type { TierRange } from '../../cluster/metadata/index.ts';
 import type { Lane } from '../../platform/ports/index.ts';
 import type { TierPartitionStatus } from '../status.ts';
 import type { TierContext } from './context.ts';
@@ -60,6 +61,11 @@ export class LedPartition {
     if (this.#commitLogStart()) return;
     if (mayUpload(partition)) this.#uploader.advance(wanted);
     if (!this.#uploader.isRewriting) this.#trim(wanted);
+  }
+
+  /** The scrub found both copies of the range's index missing or damaged. */
+  rewrite(range: TierRange, reason: string): void {
+    this.#uploader.onLost(range, reason);
   }
 
   enforceRetention(): void {

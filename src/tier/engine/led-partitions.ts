@@ -2,7 +2,7 @@
 import { Scheduler } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
 import { tierChanges } from '../../cluster/metadata/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, TierRange } from '../../cluster/metadata/index.ts';
 import type { ImportWait, Partition, TierMaintenance } from '../../partition/index.ts';
 import { Lane, longNow, Periodic } from '../../platform/ports/index.ts';
 import type { TierStatus } from '../status.ts';
@@ -71,6 +71,10 @@ export class LedPartitions implements TierPart, TierMaintenance<Partition> {
 
   enforceRetention(partition: Partition): void {
     this.#of(partition)?.enforceRetention();
+  }
+
+  rewrite(partition: Partition, range: TierRange, reason: string): void {
+    this.#of(partition)?.rewrite(range, reason);
   }
 
   importWait(partition: Partition): ImportWait | null {

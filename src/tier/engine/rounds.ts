@@ -1,6 +1,28 @@
-/** Repeats asynchronous work, one round at a time. */
+/** The background work of deletion and the scrub: its periods, and the loop that repeats it one round at a time. */
 import { millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
+import type { TierHost } from '../service.ts';
+
+const HOUR_MS = 3_600_000;
+
+export interface TierPeriods {
+  readonly noticeMs: number;
+  readonly pollMs: number;
+  readonly scrubMs: number;
+}
+
+export function tierPeriods({ thresholds }: TierHost['options']['config']): TierPeriods {
+  return {
+    noticeMs: thresholds?.tierNoticeMs ?? 24 * HOUR_MS,
+    pollMs: thresholds?.tierPollMs ?? HOUR_MS,
+    scrubMs: thresholds?.tierScrubMs ?? 24 * HOUR_MS,
+  };
+}
+
+/** Whether this node leads the metadata of a cluster that uses its store. */
+export function isController(host: TierHost): boolean {
+  return host.metadataLeader === host.options.config.node && host.image().tiers.storeId !== null;
+}
 
 /** Resolves to the delay before the next round. `isActive` turns false when the rounds are paused. */
 type Round = (isActive: () => boolean) => Promise<number>;

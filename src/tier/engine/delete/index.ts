@@ -15,46 +15,36 @@ import { readNotices } from '../../format/index.ts';
 import type { StoredNotice } from '../../format/index.ts';
 import type { PendingDeletion, TierStatus } from '../../status.ts';
 import type { TierContext, TierPart } from '../context.ts';
-import { Rounds } from '../rounds.ts';
-import { coverageOf, covers, deletable, uncovered } from './coverage.ts';
+import { isController, Rounds, tierPeriods } from '../rounds.ts';
+import { coverageOf, deletable, uncovered } from './coverage.ts';
 import type { Coverage } from './coverage.ts';
 import { readStoreClock, removeSuperseded, writeNotice } from './notice-board.ts';
+import { pendingDeletions, withRetired } from './pending.ts';
 import { Sweeper } from './sweeper.ts';
 import { Veto } from './veto.ts';
 
-const HOUR_MS = 3_600_000;
 const COMMAND_TIMEOUT = millis(10_000);
-const PENDING_LISTED_MAX = 100;
 const FAILED = 'deletion-failed';
-
-/** What the last round saw of this cluster's notices. */
-interface Announced {
-  readonly due: Coverage;
-  readonly all: Coverage;
-  /** By tier id: when the first notice that covers all of its entry is due. */
-  readonly dueMs: ReadonlyMap<string, number>;
-}
-
-const NOTHING_ANNOUNCED: Announced = { due: new Map(), all: new Map(), dueMs: new Map() };
 
 export class Deletion implements TierPart {
   readonly #context: TierContext;
   readonly #noticeMs: number;
   readonly #pollMs: number;
+  readonly #scrubMs: number;
   readonly #rounds: Rounds;
   readonly #veto: Veto;
   readonly #sweeper: Sweeper;
   /** By retired tier: since when its listings have been empty. */
   readonly #emptySince = new Map<string, number>();
-  #announced: Announced | null = null;
+  /** As of the last round. */
+  #pending: readonly PendingDeletion[] | null = null;
   #resetAt = -Infinity;
   #failingSince: number | null = null;
 
   constructor(context: TierContext) {
     const { config, ports } = context.host.options;
     this.#context = context;
-    this.#noticeMs = config.thresholds?.tierNoticeMs ?? 24 * HOUR_MS;
-    this.#pollMs = config.thresholds?.tierPollMs ?? HOUR_MS;
+    ({ noticeMs: this.#noticeMs, pollMs: this.#pollMs, scrubMs: this.#scrubMs } = tierPeriods(config));
     this.#rounds = new Rounds(ports.clock, (isActive) => this.#attempt(isActive));
     this.#veto = new Veto(context, this.#noticeMs);
     this.#sweeper = new Sweeper(context.store.background);
@@ -62,27 +52,15 @@ export class Deletion implements TierPart {
 
   reconcile(): void {
     const { host, problems } = this.#context;
-    if (host.metadataLeader === host.options.config.node && host.image().tiers.storeId !== null)
-      return this.#rounds.start(this.#pollMs / 60);
+    if (isController(host)) return this.#rounds.start(this.#pollMs / 60);
     this.#rounds.pause();
     this.#emptySince.clear();
-    this.#announced = this.#failingSince = null;
+    this.#pending = this.#failingSince = null;
     problems.clear(FAILED);
   }
 
   status(): Pick<TierStatus, 'deletions'> {
-    if (this.#announced === null) return {};
-    const { due, all, dueMs } = this.#announced;
-    const pending = [...deletable(this.#context.host.image()).values()]
-      .filter((tier) => tier.retired || !covers(due.get(tier.id), tier))
-      .sort((a, b) => Number(b.retired) - Number(a.retired));
-    const deletions = pending.slice(0, PENDING_LISTED_MAX).map((tier): PendingDeletion => ({
-      tierId: tier.id,
-      topic: tier.topic,
-      retired: tier.retired,
-      dueMs: covers(all.get(tier.id), tier) ? (dueMs.get(tier.id) ?? null) : null,
-    }));
-    return { deletions };
+    return this.#pending === null ? {} : { deletions: withRetired(this.#pending, this.#context.host.image()) };
   }
 
   metrics(): readonly MetricSample[] {
@@ -154,7 +132,7 @@ export class Deletion implements TierPart {
     const { host, store } = this.#context;
     const tiers = uncovered(allowed.values(), new Map());
     if (own.length === 0 && tiers.length === 0) {
-      if (isActive()) this.#announced = NOTHING_ANNOUNCED;
+      if (isActive()) this.#pending = [];
       return [];
     }
     const storeNow = await readStoreClock(store.background);
@@ -167,14 +145,14 @@ export class Deletion implements TierPart {
       standing.push({ key, clusterId, nonce: '', tiers, writtenMs: storeNow });
     }
     const due = standing.filter(({ writtenMs }) => storeNow - writtenMs >= this.#noticeMs);
-    if (isActive()) this.#announced = summarize(standing, due, this.#noticeMs);
+    if (isActive()) this.#pending = pendingDeletions(tiers, standing, due, this.#noticeMs);
     return due;
   }
 
   /** Stops after a few minutes, so that the notices are read again. Resolves to whether it has finished. */
   async #sweep(due: Coverage, allowed: Coverage, isActive: () => boolean): Promise<boolean> {
     const startedAt = this.#now();
-    if (startedAt - this.#resetAt >= this.#noticeMs) {
+    if (startedAt - this.#resetAt >= this.#scrubMs) {
       this.#resetAt = startedAt;
       this.#sweeper.reset();
     }
@@ -201,12 +179,4 @@ export class Deletion implements TierPart {
   #now(): number {
     return longNow(this.#context.host.options.ports.clock);
   }
-}
-
-function summarize(standing: readonly StoredNotice[], due: readonly StoredNotice[], noticeMs: number): Announced {
-  const all = coverageOf(standing);
-  const dueMs = new Map<string, number>();
-  for (const { tiers, writtenMs } of standing.toReversed())
-    for (const tier of tiers) if (covers(tier, all.get(tier.id) ?? tier)) dueMs.set(tier.id, writtenMs + noticeMs);
-  return { due: coverageOf(due), all, dueMs };
 }

@@ -7,6 +7,7 @@ import { rangeAt } from '../../../cluster/metadata/index.ts';
 import type { TierRead, TierRun, TierUnavailable } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import { chunkAt } from '../../format/index.ts';
+import { gapRun } from '../gaps.ts';
 import { sliceChunk } from './chunk-slice.ts';
 import { groupOf, isUnavailable, unrecorded, valueOf } from './downloads.ts';
 import type { ChunkClaim, ChunkDownload, Downloads, TierSource } from './downloads.ts';
@@ -29,7 +30,15 @@ export class ChunkReads {
     this.#clock = clock;
   }
 
-  read(source: TierSource, { from, limit, reader }: TierRead): TierRun | TierUnavailable {
+  read(source: TierSource, request: TierRead): TierRun | TierUnavailable {
+    const { from, limit } = request;
+    const gap = this.#downloads.gaps(source).find(({ end }) => end > from);
+    if (gap === undefined) return this.#readChunk(source, request);
+    if (gap.base <= from) return gapRun(gap);
+    return this.#readChunk(source, { ...request, limit: { ...limit, end: offset(Math.min(limit.end, gap.base)) } });
+  }
+
+  #readChunk(source: TierSource, { from, limit, reader }: TierRead): TierRun | TierUnavailable {
     const { chunks } = this.#downloads;
     const claims = chunks.claimsOf(reader.name, groupOf(source.tier));
     const current = claims.find((claim) => holds(claim, from));

@@ -1,10 +1,10 @@
 /** Tells the operator of the missing and damaged objects at which readers wait: one problem for each partition. */
 import { millis } from '../../../../raft/index.ts';
-import { partitionTier } from '../../../cluster/metadata/index.ts';
 import type { PartitionId } from '../../../partition/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { BadObject, TierPlace } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
+import { isNeeded } from '../gaps.ts';
 
 /** Only a reader finds out that an object was restored. Without one, the report is left to the scrub. */
 const REPORTED = millis(300_000);
@@ -58,17 +58,7 @@ export class DamageReports {
 
   /** The records were deleted, or their loss was accepted. */
   #isObsolete({ id, place, start, end }: ObjectSpan): boolean {
-    const image = this.#context.host.image();
-    const tier = partitionTier(image, id.topicId, id.index);
-    if (tier?.tierId !== place.tierId || tier.logStart >= end) return true;
-    const gaps = image.topicsById.get(id.topicId)?.gaps ?? [];
-    const first = Math.max(start, tier.logStart);
-    const lost = gaps.reduce(
-      (sum, gap) =>
-        sum + (gap.partition === id.index ? Math.max(0, Math.min(gap.end, end) - Math.max(gap.base, first)) : 0),
-      0,
-    );
-    return lost >= end - first;
+    return !isNeeded(this.#context.host.image(), { ...place, topicId: id.topicId }, { base: start, end });
   }
 
   #clear(key: string): void {

@@ -1,5 +1,6 @@
 /** The chunks and indexes of a node's readers, each kind in a cache of its own. */
-import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
+import { gapsOf } from '../../../cluster/metadata/index.ts';
+import type { Gap, PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
 import { memoryBudget } from '../../../config/index.ts';
 import type { Partition, PartitionId, TierSource as HookedSource, TierUnavailable } from '../../../partition/index.ts';
 import { describeStoreError, isStoreError, sleep } from '../../../platform/ports/index.ts';
@@ -63,6 +64,10 @@ export class Downloads {
 
   get cachedBytes(): number {
     return this.chunks.bytes + this.#indexes.bytes;
+  }
+
+  gaps({ tier }: TierSource): readonly Gap[] {
+    return gapsOf(this.#context.host.image().topicsById.get(tier.topicId), tier.partition);
   }
 
   /** The index if it is in memory. Otherwise starts its download. */

@@ -1,9 +1,10 @@
 /** Searches by time: the range by the metadata, the chunk by the index, the record by the batches. Timestamps need not rise. */
 import type { TimestampedOffset } from '../../../../storage/index.ts';
-import type { TierRange } from '../../../cluster/metadata/index.ts';
+import type { Gap, TierRange } from '../../../cluster/metadata/index.ts';
 import type { TierSearch, TierUnavailable } from '../../../partition/index.ts';
 import { chunkBatches } from '../../format/index.ts';
 import type { RangeIndex, TierChunk } from '../../format/index.ts';
+import { outsideGaps } from '../gaps.ts';
 import { isUnavailable } from './downloads.ts';
 import type { Downloads, LoadedChunk, TierSource } from './downloads.ts';
 
@@ -15,12 +16,14 @@ export class TimeSearch {
   readonly #source: TierSource;
   readonly #search: TierSearch;
   readonly #deadline: number;
+  readonly #gaps: readonly Gap[];
 
   constructor(downloads: Downloads, source: TierSource, search: TierSearch) {
     this.#downloads = downloads;
     this.#source = source;
     this.#search = search;
     this.#deadline = downloads.deadline();
+    this.#gaps = downloads.gaps(source);
   }
 
   async first(
@@ -72,10 +75,12 @@ export class TimeSearch {
   }
 
   #overlaps(start: number, end: number): boolean {
-    return end > this.#search.start && start < this.#search.end;
+    const span = { base: Math.max(start, this.#search.start), end: Math.min(end, this.#search.end) };
+    return outsideGaps(span, this.#gaps).length > 0;
   }
 
   #covers(start: number, end: number): boolean {
+    if (this.#gaps.some((gap) => gap.base < end && start < gap.end)) return false;
     return start >= this.#search.start && end <= this.#search.end;
   }
 

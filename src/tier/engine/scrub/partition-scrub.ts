@@ -1,0 +1,175 @@
+/**
+ * Compares a partition's listing with its indexes, and heals what it can. A listing may omit keys, so it only raises a suspicion,
+ * which a download decides.
+ */
+import { Buffer } from 'node:buffer';
+import type { Random } from '../../../../raft/index.ts';
+import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import { listPages } from '../../../platform/ports/index.ts';
+import type { StoredObject } from '../../../platform/ports/index.ts';
+import {
+  chunkKey,
+  indexKeys,
+  loadChunk,
+  loadIndex,
+  loadIndexCopy,
+  offsetPrefix,
+  partitionPrefix,
+} from '../../format/index.ts';
+import type { BadObject, ObjectSource, TierChunk } from '../../format/index.ts';
+import type { TierContext } from '../context.ts';
+import { isNeeded } from '../gaps.ts';
+import type { Span } from '../gaps.ts';
+import { CHECK } from '../trim/read-back.ts';
+import { indexNameOf } from '../upload/rewrite.ts';
+import { loadTwice } from './load-twice.ts';
+
+/** After so many bad objects, only those that a disk could replace are still downloaded. */
+const DAMAGE_MAX = 100;
+
+/** An object that could not be healed, and the offsets that depend on it. */
+export interface Damage extends Span {
+  readonly object: BadObject;
+}
+
+export interface Findings {
+  readonly damage: readonly Damage[];
+  /** Fingerprints of the listings that matched their range's index. While one is unchanged, the index is not downloaded. */
+  readonly matched: ReadonlySet<string>;
+}
+
+export const NO_FINDINGS: Findings = { damage: [], matched: new Set() };
+
+export interface Healer {
+  /** Has the range uploaded again. */
+  rewrite(range: TierRange, reason: string): void;
+  onHealed(): void;
+}
+
+/** Sizes by key. */
+type Listed = ReadonlyMap<string, number>;
+
+export class PartitionScrub {
+  readonly #context: TierContext;
+  readonly #partition: Partition;
+  readonly #tier: PartitionTier;
+  readonly #source: ObjectSource;
+  readonly #before: Findings;
+  readonly #damage: Damage[] = [];
+  readonly #healer: Healer;
+
+  constructor(context: TierContext, partition: Partition, tier: PartitionTier, before: Findings, healer: Healer) {
+    this.#context = context;
+    this.#partition = partition;
+    this.#tier = tier;
+    this.#source = { store: context.store.background, crypto: context.host.options.ports.crypto };
+    this.#before = before;
+    this.#healer = healer;
+  }
+
+  /** With `sampler`, it also downloads both index copies and one chunk of a random range. Fails with a `StoreError`. */
+  async run(sampler: Random | null): Promise<Findings> {
+    const { ranges } = this.#tier;
+    const sampled = sampler === null ? undefined : ranges[sampler.below(ranges.length)];
+    const matched = new Set<string>();
+    for await (const [range, listed] of this.#listRanges()) {
+      const fingerprint = this.#fingerprint(range, listed);
+      const isKnown = range !== sampled && this.#before.matched.has(fingerprint);
+      if (isKnown || (await this.#checkRange(range, listed, range === sampled ? sampler : null)))
+        matched.add(fingerprint);
+    }
+    return { damage: this.#damage, matched };
+  }
+
+  /** Holds only one range's keys at a time. */
+  async *#listRanges(): AsyncGenerator<readonly [TierRange, Listed]> {
+    const tier = this.#tier;
+    const after = offsetPrefix(tier, tier.logStart + 1);
+    const pages = listPages(this.#context.store.background, partitionPrefix(tier), { after });
+    let ahead: readonly StoredObject[] = [];
+    for (const range of tier.ranges) {
+      const limit = offsetPrefix(tier, range.end + 1);
+      while ((ahead.at(-1)?.key ?? '') < limit) {
+        const page = await pages.next();
+        if (page.done === true) break;
+        ahead = [...ahead, ...page.value.objects];
+      }
+      const own = ahead.filter(({ key }) => key < limit);
+      ahead = ahead.slice(own.length);
+      yield [range, new Map(own.map(({ key, bytes }) => [key, bytes]))];
+    }
+  }
+
+  #fingerprint({ indexDigest }: TierRange, listed: Listed): string {
+    const text = Buffer.from(`${indexDigest} ${[...listed].join()}`);
+    return this.#context.host.options.ports.crypto.hash('sha256', text).toString('base64', 0, 12);
+  }
+
+  /** Resolves to whether it is whole now. */
+  async #checkRange(range: TierRange, listed: Listed, sampler: Random | null): Promise<boolean> {
+    if (!this.#isNeeded(range)) return true;
+    const [tier, found] = [this.#tier, this.#damage.length];
+    const loaded = await loadTwice(() => loadIndex(this.#source, tier, indexNameOf(range)));
+    if (loaded.kind !== 'loaded') {
+      this.#onIndexLost(range, loaded);
+      return false;
+    }
+    for (const copy of [0, 1] as const)
+      if (sampler !== null || listed.get(indexKeys(tier, indexNameOf(range))[copy]) !== range.indexBytes)
+        await this.#checkIndexCopy(range, copy, loaded.contents);
+    const chunks = loaded.index.chunks.filter(({ end }) => end > tier.logStart);
+    const sampled = sampler === null ? undefined : chunks[sampler.below(chunks.length)];
+    for (const chunk of chunks) {
+      const key = chunkKey(tier, chunk);
+      const wasDamaged = this.#before.damage.some(({ object }) => object.key === key);
+      if (chunk === sampled || wasDamaged || listed.get(key) !== chunk.bytes) await this.#checkChunk(range, chunk);
+    }
+    return this.#damage.length === found && found < DAMAGE_MAX;
+  }
+
+  #onIndexLost(range: TierRange, object: BadObject): void {
+    const { firstOffset, localStart } = this.#partition;
+    if (range.end > localStart) this.#healer.rewrite(range, object.reason);
+    if (Math.max(range.base, firstOffset) < localStart) this.#note(range, object);
+  }
+
+  async #checkIndexCopy(range: TierRange, copy: 0 | 1, contents: Buffer): Promise<void> {
+    const loaded = await loadIndexCopy(this.#source, this.#tier, indexNameOf(range), copy);
+    if (loaded.kind === 'loaded' || !this.#isNeeded(range)) return;
+    const { store, host } = this.#context;
+    const { topic, index: partition } = this.#partition.id;
+    await store.background.put(loaded.key, contents);
+    host.options.ports.log.log('warn', 'object uploaded again', { topic, partition, reason: loaded.reason });
+    this.#healer.onHealed();
+  }
+
+  async #checkChunk(range: TierRange, chunk: TierChunk): Promise<void> {
+    const span = { base: chunk.start, end: chunk.end };
+    if (!this.#isNeeded(span)) return;
+    if (this.#damage.length >= DAMAGE_MAX && chunk.start < this.#partition.localStart) return;
+    const loaded = await loadTwice(() => loadChunk(this.#source, this.#tier, chunk));
+    if (loaded.kind === 'loaded' || !this.#isNeeded(span)) return;
+    if (await this.#uploadAgain(range, chunk)) this.#healer.onHealed();
+    else this.#note(span, loaded);
+  }
+
+  /** The check before a trim puts back a chunk that the disk still has. */
+  async #uploadAgain(range: TierRange, { start: from, end: to }: TierChunk): Promise<boolean> {
+    const { rpc, options } = this.#context.host;
+    const { topicId, tierId, partition } = this.#tier;
+    const { leading, localStart } = this.#partition;
+    if (leading === null || from < localStart) return false;
+    const sender = { topicId, tierId, partition, leaderTerm: leading.term };
+    const request = { ...sender, index: indexNameOf(range), from, to, acceptsHoles: true };
+    return (await rpc.call(options.config.node, CHECK, request)).value?.kind === 'checked';
+  }
+
+  #note({ base, end }: Span, object: BadObject): void {
+    if (this.#isNeeded({ base, end })) this.#damage.push({ base, end, object });
+  }
+
+  #isNeeded(span: Span): boolean {
+    return isNeeded(this.#context.host.image(), this.#tier, span);
+  }
+}

@@ -1,0 +1,72 @@
+/** On the controller: reports the tiers in the store that the metadata does not know. Nothing deletes them. */
+import { isStoreError, listPages } from '../../../platform/ports/index.ts';
+import type { TierContext, TierPart } from '../context.ts';
+import { deletable } from '../delete/coverage.ts';
+import { isController, Rounds, tierPeriods } from '../rounds.ts';
+import type { TierPeriods } from '../rounds.ts';
+import { hasObjects } from '../tier-folders.ts';
+
+const PROBLEM = 'unknown-tier';
+const TIER_ID = /^[0-9a-f]{32}$/;
+const NAMED_MAX = 5;
+
+export class UnknownTiers implements TierPart {
+  readonly #context: TierContext;
+  readonly #periods: TierPeriods;
+  readonly #rounds: Rounds;
+
+  constructor(context: TierContext) {
+    const { config, ports } = context.host.options;
+    this.#context = context;
+    this.#periods = tierPeriods(config);
+    this.#rounds = new Rounds(ports.clock, (isActive) => this.#round(isActive));
+  }
+
+  reconcile(): void {
+    if (isController(this.#context.host)) return this.#rounds.start(this.#periods.pollMs / 60);
+    this.#rounds.pause();
+    this.#context.problems.clear(PROBLEM);
+  }
+
+  close(): void {
+    this.#rounds.pause();
+  }
+
+  async #round(isActive: () => boolean): Promise<number> {
+    const { host, store, problems } = this.#context;
+    const { pollMs, scrubMs } = this.#periods;
+    // Until then, its image may lack a tier.
+    if (host.controller.status().state !== 'active') return pollMs / 60;
+    const found = await this.#find().catch((error: unknown) => {
+      if (!isStoreError(error)) throw error;
+      return null;
+    });
+    // Deletion reports a store that cannot be listed.
+    if (found === null || !isActive()) return pollMs / 12;
+    if (found.length === 0) {
+      problems.clear(PROBLEM);
+      return scrubMs;
+    }
+    const names = found.slice(0, NAMED_MAX).join(', ') + (found.length > NAMED_MAX ? ' and more' : '');
+    problems.report(PROBLEM, {
+      kind: PROBLEM,
+      message: `${store.background.location} has tiers that this cluster does not know: ${names}`,
+      next: 'they belong to another cluster or to lost metadata: import them with `flotilla tier restore`, or remove their folders if nobody needs them',
+    });
+    return pollMs;
+  }
+
+  /** Stops after one more than it names. */
+  async #find(): Promise<readonly string[]> {
+    const { host, store } = this.#context;
+    const found: string[] = [];
+    for await (const { folders } of listPages(store.background, '', { shallow: true })) {
+      const known = deletable(host.image());
+      for (const id of folders.filter((folder) => TIER_ID.test(folder) && !known.has(folder))) {
+        if (await hasObjects(store.background, id)) found.push(id);
+        if (found.length > NAMED_MAX) return found;
+      }
+    }
+    return found;
+  }
+}
