@@ -1,0 +1,126 @@
+/** `partition recover` for records that only the store had. */
+import { expect, it } from 'vitest';
+import { gapsOf } from '../../../src/cluster/metadata/index.ts';
+import { indexKeys } from '../../../src/tier/format/index.ts';
+import { Backup, committedRecords } from '../../rigs/restore-rig.ts';
+import { TRIMMED, valueAt, withTier } from '../../rigs/tier-rig.ts';
+import type { TierRig } from '../../rigs/tier-rig.ts';
+import { TransactionalClient } from '../../rigs/transactional-client.ts';
+import { Reader } from '../read/read-rig.ts';
+import { chunkOf, fast, filled, kinds, rounds, trim } from './delete-rig.ts';
+
+const recover = (rig: TierRig, options: object) =>
+  rig.stage.wait(rig.cluster.node(rig.leaderNode()).node.losses.accept('t', 0, options));
+const preview = (rig: TierRig) => recover(rig, { isDryRun: true });
+/** As the CLI does it after the preview. */
+const accept = (rig: TierRig) => recover(rig, { skipsVerify: true, unasked: [] });
+const gaps = (rig: TierRig) => gapsOf(rig.cluster.image().topicsByName.get('t'), 0);
+const outside = (records: readonly string[], lost: readonly { start: number; end: number }[]) =>
+  records.filter((record) => !lost.some(({ start, end }) => start <= parseInt(record) && parseInt(record) < end));
+
+it('readers wait at a lost chunk until its loss is accepted, and the gap lasts until the log start passes it', async () => {
+  await withTier(fast(3), async (rig) => {
+    const { cluster, store } = rig;
+    await rig.topic(TRIMMED);
+    const firstMs = cluster.node(1).node.options.ports.clock.wallNow() - 1000;
+    for (let at = 0; at < 30; at += 1) await rig.produce(1, 't', 0, firstMs + at);
+    await rig.untilUploaded();
+    await rig.untilTrimmed();
+    expect(await preview(rig)).toMatchObject({ reason: 'no-loss' });
+    const chunk = chunkOf(rig, 10);
+    store.corrupt(chunk.key);
+    const reader = new Reader(rig);
+    const fetch = async () => (await reader.fetch([['t', chunk.start]], { node: rig.leaderNode() }))[0];
+    expect((await fetch()).bases).toEqual([]);
+    await rig.until('the problem', () => kinds(rig).includes('damaged-object'));
+
+    const loss = { gaps: [{ firstOffset: chunk.start, endOffset: chunk.end }], withheld: [] };
+    expect((await preview(rig)).accepted).toMatchObject({ ...loss, damage: expect.stringContaining(chunk.key) });
+    expect(gaps(rig)).toEqual([]);
+    expect((await accept(rig)).accepted).toMatchObject(loss);
+    await rounds(rig, 6);
+    expect([await rig.read(), kinds(rig)]).toEqual([outside(rig.expected(0, 30), [chunk]), []]);
+    const found = await reader.offset('t', firstMs + chunk.start, { node: rig.leaderNode() });
+    expect(found).toMatchObject({ error: 'ok', offset: chunk.end });
+    expect(await preview(rig)).toMatchObject({ reason: 'no-loss' });
+
+    const first = rig.leaderNode();
+    cluster.kill(first);
+    await rig.until('another leader', () => ![null, first].includes(cluster.leader('t', 0)));
+    expect(await rig.read()).toEqual(outside(rig.expected(0, 30), [chunk]));
+    await trim(rig, chunk.end);
+    await rig.until('the gap is forgotten', () => gaps(rig).length === 0);
+  });
+});
+
+it('gives up nothing while the store is down, or if the object was restored after the preview', async () => {
+  await withTier(fast(1), async (rig) => {
+    const { store } = rig;
+    await filled(rig);
+    const { key } = chunkOf(rig, 10);
+    const object = store.objects.get(key);
+    store.objects.delete(key);
+    expect((await preview(rig)).kind).toBe('accepted');
+    for (const condition of ['down', 'denied', 'absent'] as const) {
+      store.condition = condition;
+      expect(await accept(rig)).toMatchObject({ status: 503, error: expect.stringContaining('nothing was given up') });
+    }
+    store.heal();
+    store.objects.set(key, object);
+    expect(await accept(rig)).toMatchObject({ reason: 'no-loss' });
+    expect([gaps(rig), await rig.read()]).toEqual([[], rig.expected(0, 30)]);
+  });
+});
+
+/** Two producers whose transactions of different lengths interleave, and alternate between commit and abort. */
+async function writeTransactions(rig: TierRig): Promise<void> {
+  const { cluster } = rig;
+  const clients = ['a', 'b'].map((id) => new TransactionalClient(cluster, id, id, 1));
+  for (const client of clients) await cluster.wait(client.init());
+  for (let step = 1; step <= 60; step += 1)
+    for (const [at, client] of clients.entries()) {
+      const length = 2 + 3 * at;
+      expect(await cluster.wait(client.write('t', 0, [valueAt(step)]))).toBe(0);
+      if (step % length === 0) expect(await cluster.wait(client.end((step / length) % 2 === 0))).toBe(0);
+    }
+  await rig.produce(12);
+}
+
+it.each([
+  ['every third chunk', (rig: TierRig) => loseChunks(rig, (at) => at % 3 === 1)],
+  ['runs of chunks', (rig: TierRig) => loseChunks(rig, (at) => at % 7 < 3)],
+  ['an index', loseIndex],
+])('transactions keep their outcomes across the loss of %s, also in a restored backup', async (_, lose) => {
+  await withTier({ ...fast(1), settings: ['transaction.state.log.num.partitions=1'] }, async (rig) => {
+    await rig.topic(TRIMMED);
+    await writeTransactions(rig);
+    const all = await rig.read();
+    await rig.untilUploaded();
+    await rig.untilTrimmed();
+    const expected = outside(all, lose(rig));
+    expect((await preview(rig)).accepted.withheld).toEqual([]);
+    expect((await accept(rig)).kind).toBe('accepted');
+    expect(expected.length).toBeLessThan(all.length);
+    expect(await rig.read()).toEqual(expected);
+    expect(gaps(rig).some(({ marker }) => marker !== null)).toBe(true);
+
+    const backup = await Backup.of(rig.stage);
+    const target = await backup.replacement({ settings: ['remote.storage.location=s3://sim/other'] });
+    await backup.restore(target);
+    expect(await committedRecords(target, 't')).toEqual(expected);
+  });
+});
+
+function loseChunks(rig: TierRig, isLost: (at: number) => boolean) {
+  const { localStart } = rig.leader();
+  const chunks = rig.indexes().flatMap((index) => index.chunks.filter(({ end }) => end <= localStart));
+  const lost = chunks.filter((_, at) => isLost(at)).map(({ start }) => chunkOf(rig, start));
+  for (const { key } of lost) rig.store.objects.delete(key);
+  return lost;
+}
+
+function loseIndex(rig: TierRig) {
+  const { base: start, end, indexDigest: digest } = rig.tier().ranges[1];
+  for (const key of indexKeys(rig.tier(), { end, digest })) rig.store.corrupt(key);
+  return [{ start, end }];
+}
