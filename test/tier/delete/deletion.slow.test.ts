@@ -161,7 +161,7 @@ it('a deposed controller neither removes the notice of its successor nor raises 
     store.heal();
     const successor = () => cluster.numbers().find((node) => node !== old && cluster.node(node).node.controller.status().state === 'active');
     await rig.until('a successor', () => successor() !== undefined);
-    const client = cluster.client('admin2', { bootstrap: [cluster.bootstrap().find((each) => each.includes(cluster.host(successor())))] });
+    const client = cluster.client('admin2', { bootstrap: [{ host: cluster.host(successor()), port: 9092 }] });
     await cluster.run(4000);
     await cluster.wait(new AdminClient(client).deleteTopic('t'));
     await rig.until('its notice', () => notices(rig).length === 1);
