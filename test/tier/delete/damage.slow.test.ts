@@ -1,12 +1,12 @@
 /** `partition recover` for records that only the store had. */
 import { expect, it } from 'vitest';
+import { AdminClient, Consumer } from '../../../src/client/index.ts';
 import { gapsOf } from '../../../src/cluster/metadata/index.ts';
 import { indexKeys } from '../../../src/tier/format/index.ts';
-import { Backup, committedRecords } from '../../rigs/restore-rig.ts';
+import { Backup, clientOf, committedRecords } from '../../rigs/restore-rig.ts';
 import { TRIMMED, valueAt, withTier } from '../../rigs/tier-rig.ts';
 import type { TierRig } from '../../rigs/tier-rig.ts';
 import { TransactionalClient } from '../../rigs/transactional-client.ts';
-import { Reader } from '../read/read-rig.ts';
 import { chunkOf, fast, filled, kinds, rounds, trim } from './delete-rig.ts';
 
 const recover = (rig: TierRig, options: object) =>
@@ -29,19 +29,27 @@ it('readers wait at a lost chunk until its loss is accepted, and the gap lasts u
     expect(await preview(rig)).toMatchObject({ reason: 'no-loss' });
     const chunk = chunkOf(rig, 10);
     store.corrupt(chunk.key);
-    const reader = new Reader(rig);
-    const fetch = async () => (await reader.fetch([['t', chunk.start]], { node: rig.leaderNode() }))[0];
-    expect((await fetch()).bases).toEqual([]);
+    const assignments = [{ topic: 't', partition: 0, from: 'earliest' as const }];
+    const consumer = new Consumer(clientOf(rig), { assignments, maxWaitMs: 50 });
+    const offsets: number[] = [];
+    const consumed = (async () => {
+      while (offsets.at(-1) !== 29)
+        for (const { records } of await consumer.poll()) offsets.push(...records.map(({ offset }) => offset));
+    })();
+    await rounds(rig);
+    expect(offsets.at(-1)).toBe(chunk.start - 1);
     await rig.until('the problem', () => kinds(rig).includes('damaged-object'));
 
     const loss = { gaps: [{ firstOffset: chunk.start, endOffset: chunk.end }], withheld: [] };
     expect((await preview(rig)).accepted).toMatchObject({ ...loss, damage: expect.stringContaining(chunk.key) });
     expect(gaps(rig)).toEqual([]);
     expect((await accept(rig)).accepted).toMatchObject(loss);
+    await cluster.wait(consumed);
+    expect(offsets).toHaveLength(30 - (chunk.end - chunk.start));
     await rounds(rig, 6);
     expect([await rig.read(), kinds(rig)]).toEqual([outside(rig.expected(0, 30), [chunk]), []]);
-    const found = await reader.offset('t', firstMs + chunk.start, { node: rig.leaderNode() });
-    expect(found).toMatchObject({ error: 'ok', offset: chunk.end });
+    const found = new AdminClient(clientOf(rig)).listOffsets('t', [0], { time: firstMs + chunk.start });
+    expect(await cluster.wait(found)).toMatchObject([{ offset: chunk.end }]);
     expect(await preview(rig)).toMatchObject({ reason: 'no-loss' });
 
     const first = rig.leaderNode();
@@ -124,3 +132,27 @@ function loseIndex(rig: TierRig) {
   for (const key of indexKeys(rig.tier(), { end, digest })) rig.store.corrupt(key);
   return [{ start, end }];
 }
+
+it.each(['chunk', 'index'])(
+  'goes on uploading and trimming after the loss of the %s that holds the local start',
+  async (kind) => {
+    await withTier({ ...fast(1), sizes: { ...fast(1).sizes, tierChunk: 1500 } }, async (rig) => {
+      await filled(rig, 32);
+      const { localStart } = rig.leader();
+      const range = rig.tier().ranges.at(-1);
+      const chunk = chunkOf(rig, localStart);
+      expect(chunk.start).toBeLessThan(localStart);
+      const keys =
+        kind === 'chunk' ? [chunk.key] : rig.store.keys(rig.tier().tierId).filter((key) => key.includes('.index'));
+      for (const key of keys) rig.store.objects.delete(key);
+      const lost = { start: kind === 'chunk' ? chunk.start : range.base, end: localStart };
+      expect((await preview(rig)).accepted.gaps).toEqual([{ firstOffset: lost.start, endOffset: lost.end }]);
+      await accept(rig);
+      await rig.produce(30);
+      await rig.untilUploaded();
+      await rig.untilTrimmed();
+      await rounds(rig, 6);
+      expect([await rig.read(), kinds(rig)]).toEqual([outside(rig.expected(0, 62), [lost]), []]);
+    });
+  },
+);

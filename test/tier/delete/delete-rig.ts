@@ -25,7 +25,8 @@ export async function filled(rig: TierRig, count = 30, name = 't', configs: Reco
 }
 
 export const notices = ({ store }: TierRig): string[] => store.keys('notices/').filter((key) => key !== CLOCK_KEY);
-export const ends = ({ store }: TierRig, tierId: string): number[] => store.keys(tierId).map((key) => parseKey(key).end);
+export const ends = ({ store }: TierRig, tierId: string): number[] =>
+  store.keys(tierId).map((key) => parseKey(key).end);
 export const kinds = (rig: TierRig): string[] => [...new Set(rig.problems().map(({ kind }) => kind))];
 export const rounds = ({ cluster }: TierRig, count = 3): Promise<void> => cluster.run(count * POLL_MS + 300);
 export const controllerOf = ({ cluster }: TierRig) => cluster.node(cluster.controller()).node;

@@ -6,7 +6,20 @@ import { encodeNotice, noticeKey } from '../../../src/tier/format/index.ts';
 import { clientOf, crypto } from '../../rigs/restore-rig.ts';
 import { tierOptions, TierRig, withTier } from '../../rigs/tier-rig.ts';
 import { SimCluster } from '../../../chaos/cluster/index.ts';
-import { chunkOf, controllerOf, ends, fast, filled, HOUR_MS, kinds, notices, passDay, passHours, rounds, trim } from './delete-rig.ts';
+import {
+  chunkOf,
+  controllerOf,
+  ends,
+  fast,
+  filled,
+  HOUR_MS,
+  kinds,
+  notices,
+  passDay,
+  passHours,
+  rounds,
+  trim,
+} from './delete-rig.ts';
 
 const deleteTopic = ({ cluster }: TierRig, name = 't') =>
   cluster.wait(new AdminClient(clientOf({ cluster })).deleteTopic(name));
@@ -159,7 +172,8 @@ it('a deposed controller neither removes the notice of its successor nor raises 
     cluster.world.network.isolate(machine);
     machine.pause();
     store.heal();
-    const successor = () => cluster.numbers().find((node) => node !== old && cluster.node(node).node.controller.status().state === 'active');
+    const successor = () =>
+      cluster.numbers().find((node) => node !== old && cluster.node(node).node.controller.status().state === 'active');
     await rig.until('a successor', () => successor() !== undefined);
     const client = cluster.client('admin2', { bootstrap: [{ host: cluster.host(successor()), port: 9092 }] });
     await cluster.run(4000);
@@ -181,7 +195,9 @@ async function withSnapshot() {
   const rig = rigOn(cluster);
   await cluster.startAll();
   const configs = { 'remote.storage.enable': 'true', 'local.retention.bytes': '1' };
-  await cluster.wait(new AdminClient(clientOf(rig)).createTopic({ name: 't', partitions: 1, replicationFactor: 1, configs }));
+  await cluster.wait(
+    new AdminClient(clientOf(rig)).createTopic({ name: 't', partitions: 1, replicationFactor: 1, configs }),
+  );
   await rig.produce(30);
   await rig.untilUploaded();
   await rig.untilTrimmed();
@@ -202,7 +218,9 @@ it.each([
   await copy.startAll();
   await act(rigOn(copy));
   for (let hours = 0; hours < 30; hours += 6) await passHours(rig, 6, 2);
-  expect(rig.problems()).toMatchObject([{ kind: 'foreign-notice', topic: 't', message: expect.stringMatching(message) }]);
+  expect(rig.problems()).toMatchObject([
+    { kind: 'foreign-notice', topic: 't', message: expect.stringMatching(message) },
+  ]);
   expect([rig.store.keys(id), await rig.read()]).toEqual([before, rig.expected(0, 30)]);
 });
 

@@ -19,7 +19,10 @@ it('replaces an index copy from its twin, and chunks from the disk', async () =>
     const before = contentsOf(rig, id);
     rig.store.objects.delete(copiesOf(rig, 0)[0]);
     rig.store.corrupt(copiesOf(rig, 1)[1], 'truncate');
-    const [lost, cut] = [before.find((each) => each.includes('.chunk')), before.findLast((each) => each.includes('.chunk'))];
+    const [lost, cut] = [
+      before.find((each) => each.includes('.chunk')),
+      before.findLast((each) => each.includes('.chunk')),
+    ];
     rig.store.objects.delete(lost.split(' ')[0]);
     rig.store.corrupt(cut.split(' ')[0], 'extend');
     await scrubs(rig, 1);
@@ -77,7 +80,9 @@ it('takes neither an omitted key, a garbled download nor an outage for damage, a
     const seen = new Set<string>();
     store.fault = ({ operation, key }) => {
       if (operation === 'list') return { kind: 'omit', keys: (each) => each.startsWith(id) };
-      return operation === 'get' && key.endsWith('.chunk') && !seen.has(key) && seen.add(key) ? { kind: 'garble' } : null;
+      return operation === 'get' && key.endsWith('.chunk') && !seen.has(key) && seen.add(key)
+        ? { kind: 'garble' }
+        : null;
     };
     let wasReported = false;
     const isReported = () => (wasReported ||= kinds(rig).includes('damaged-object'));
