@@ -25,7 +25,7 @@ function createParts(context: TierContext): readonly TierPart[] {
     new Deletion(context),
     new Scrub(context, led),
     new UnknownTiers(context),
-    new LossSearch(context),
+    new LossSearch(context, led),
   ];
 }
 

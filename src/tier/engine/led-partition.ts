@@ -63,8 +63,10 @@ export class LedPartition {
     if (!this.#uploader.isRewriting) this.#trim(wanted);
   }
 
-  /** The scrub found both copies of the range's index missing or damaged. */
+  /** The store has lost an object of a range that the disks still hold, at least in part. They keep it from now on. */
   rewrite(range: TierRange, reason: string): void {
+    const { starts, localStart } = this.led.partition;
+    starts.setVerified(this.led.place.tierId, Math.min(starts.verifiedEnd, localStart));
     this.#uploader.onLost(range, reason);
   }
 

@@ -133,11 +133,20 @@ function loseIndex(rig: TierRig) {
   return [{ start, end }];
 }
 
-it.each(['chunk', 'index'])(
-  'goes on uploading and trimming after the loss of the %s that holds the local start',
-  async (kind) => {
+it.each([
+  ['chunk', false],
+  ['index', false],
+  ['index', true],
+])(
+  'goes on uploading and trimming after the loss of the %s that holds the local start (restart: %s)',
+  async (kind, restarts) => {
     await withTier({ ...fast(1), sizes: { ...fast(1).sizes, tierChunk: 1500 } }, async (rig) => {
       await filled(rig, 32);
+      if (restarts) {
+        await rig.cluster.wait(rig.cluster.stop(1));
+        await rig.cluster.startAll();
+        await rounds(rig, 1);
+      }
       const { localStart } = rig.leader();
       const range = rig.tier().ranges.at(-1);
       const chunk = chunkOf(rig, localStart);
@@ -147,12 +156,15 @@ it.each(['chunk', 'index'])(
       for (const key of keys) rig.store.objects.delete(key);
       const lost = { start: kind === 'chunk' ? chunk.start : range.base, end: localStart };
       expect((await preview(rig)).accepted.gaps).toEqual([{ firstOffset: lost.start, endOffset: lost.end }]);
-      await accept(rig);
       await rig.produce(30);
+      await rounds(rig, 4);
+      if (kind === 'chunk' || restarts) expect(rig.leader().localStart).toBe(localStart);
+      await accept(rig);
       await rig.untilUploaded();
       await rig.untilTrimmed();
       await rounds(rig, 6);
-      expect([await rig.read(), kinds(rig)]).toEqual([outside(rig.expected(0, 62), [lost]), []]);
+      expect(kinds(rig)).toEqual([]);
+      expect(await rig.read()).toEqual(outside(rig.expected(0, 62), [lost]));
     });
   },
 );

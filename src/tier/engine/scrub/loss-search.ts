@@ -4,7 +4,7 @@
  */
 import { byteCount, offset, present } from '../../../../raft/index.ts';
 import { batchesOf } from '../../../../storage/index.ts';
-import { GAP_OFFSETS_MAX, gapsOf, tierTermAt } from '../../../cluster/metadata/index.ts';
+import { GAP_OFFSETS_MAX, gapsOf, rangeAt, tierTermAt } from '../../../cluster/metadata/index.ts';
 import type { Gap, PartitionTier } from '../../../cluster/metadata/index.ts';
 import { gapBatch, GapPlanner } from '../../../partition/index.ts';
 import type { Partition, StoreLoss } from '../../../partition/index.ts';
@@ -13,6 +13,7 @@ import type { IndexedAbort, ObjectSource } from '../../format/index.ts';
 import type { TierContext, TierPart } from '../context.ts';
 import { outsideGaps } from '../gaps.ts';
 import type { Span } from '../gaps.ts';
+import type { LedPartitions } from '../led-partitions.ts';
 import { scanStore } from './store-scan.ts';
 import type { Piece } from './store-scan.ts';
 
@@ -28,12 +29,14 @@ interface Assessment {
 
 export class LossSearch implements TierPart {
   readonly #context: TierContext;
+  readonly #uploads: Pick<LedPartitions, 'rewrite'>;
   readonly #source: ObjectSource;
   /** The last search that found a loss. */
   readonly #assessed = new WeakMap<Partition, Assessment>();
 
-  constructor(context: TierContext) {
+  constructor(context: TierContext, uploads: Pick<LedPartitions, 'rewrite'>) {
     this.#context = context;
+    this.#uploads = uploads;
     this.#source = { store: context.store.checks, crypto: context.host.options.ports.crypto };
     context.host.hosting.tierHooks.findLoss = (partition, skipsVerify) =>
       this.#find(partition, skipsVerify).catch((error: unknown) => {
@@ -58,6 +61,9 @@ export class LossSearch implements TierPart {
     const plan = new LossPlan(partition, tier);
     await plan.read(this.#source, gapsOf(topic, tier.partition));
     const loss = await plan.finish();
+    const spanning = rangeAt(tier, plan.lost.at(-1)?.end ?? Infinity);
+    if (loss.kind === 'lost' && plan.reachesDisk && spanning !== null)
+      this.#uploads.rewrite(partition, spanning, loss.damage);
     if (loss.kind === 'lost')
       this.#assessed.set(partition, { tierId: tier.tierId, gaps: topic?.gaps, lost: plan.lost, loss });
     else this.#assessed.delete(partition);
@@ -76,6 +82,8 @@ export class LossSearch implements TierPart {
 class LossPlan {
   /** Ascending, with neighbours joined. */
   readonly lost: Span[] = [];
+  /** A lost object also holds offsets above the local start. */
+  reachesDisk = false;
   readonly #partition: Partition;
   readonly #tier: PartitionTier;
   readonly #localStart: number;
@@ -120,6 +128,7 @@ class LossPlan {
       if (this.#unplanned !== null || this.#planner.needsMore) this.#aborted.add(piece.aborted);
     } else if (piece.kind === 'lost') {
       this.#reason ??= piece.reason;
+      this.reachesDisk = piece.objectEnd > this.#localStart;
       this.#unplanned = { base: this.#unplanned?.base ?? piece.base, end: piece.end };
       for (const aborted of this.#lastIndexes) this.#aborted.add(aborted);
     } else {

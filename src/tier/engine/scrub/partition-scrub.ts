@@ -58,6 +58,7 @@ export class PartitionScrub {
   readonly #before: Findings;
   readonly #damage: Damage[] = [];
   readonly #healer: Healer;
+  #lost = 0;
 
   constructor(context: TierContext, partition: Partition, tier: PartitionTier, before: Findings, healer: Healer) {
     this.#context = context;
@@ -109,10 +110,10 @@ export class PartitionScrub {
   /** Resolves to whether it is whole now. */
   async #checkRange(range: TierRange, listed: Listed, sampler: Random | null): Promise<boolean> {
     if (!this.#isNeeded(range)) return true;
-    const [tier, found] = [this.#tier, this.#damage.length];
+    const [tier, found] = [this.#tier, this.#lost];
     const loaded = await loadTwice(() => loadIndex(this.#source, tier, indexNameOf(range)));
     if (loaded.kind !== 'loaded') {
-      this.#onIndexLost(range, loaded);
+      this.#onLost(range, range, loaded);
       return false;
     }
     for (const copy of [0, 1] as const)
@@ -125,13 +126,16 @@ export class PartitionScrub {
       const wasDamaged = this.#before.damage.some(({ object }) => object.key === key);
       if (chunk === sampled || wasDamaged || listed.get(key) !== chunk.bytes) await this.#checkChunk(range, chunk);
     }
-    return this.#damage.length === found && found < DAMAGE_MAX;
+    return this.#lost === found && this.#damage.length < DAMAGE_MAX;
   }
 
-  #onIndexLost(range: TierRange, object: BadObject): void {
-    const { firstOffset, localStart } = this.#partition;
-    if (range.end > localStart) this.#healer.rewrite(range, object.reason);
-    if (Math.max(range.base, firstOffset) < localStart) this.#note(range, object);
+  /** The object cannot be put back as it was. `span` are the offsets that depend on it. */
+  #onLost(range: TierRange, { base, end }: Span, object: BadObject): void {
+    const { localStart } = this.#partition;
+    this.#lost += 1;
+    if (end > localStart) this.#healer.rewrite(range, object.reason);
+    const offDisk = { base, end: Math.min(end, localStart) };
+    if (this.#isNeeded(offDisk)) this.#damage.push({ ...offDisk, object });
   }
 
   async #checkIndexCopy(range: TierRange, copy: 0 | 1, contents: Buffer): Promise<void> {
@@ -151,7 +155,7 @@ export class PartitionScrub {
     const loaded = await loadTwice(() => loadChunk(this.#source, this.#tier, chunk));
     if (loaded.kind === 'loaded' || !this.#isNeeded(span)) return;
     if (await this.#uploadAgain(range, chunk)) this.#healer.onHealed();
-    else this.#note(span, loaded);
+    else this.#onLost(range, span, loaded);
   }
 
   /** The check before a trim puts back a chunk that the disk still has. */
@@ -163,10 +167,6 @@ export class PartitionScrub {
     const sender = { topicId, tierId, partition, leaderTerm: leading.term };
     const request = { ...sender, index: indexNameOf(range), from, to, acceptsHoles: true };
     return (await rpc.call(options.config.node, CHECK, request)).value?.kind === 'checked';
-  }
-
-  #note({ base, end }: Span, object: BadObject): void {
-    if (this.#isNeeded({ base, end })) this.#damage.push({ base, end, object });
   }
 
   #isNeeded(span: Span): boolean {

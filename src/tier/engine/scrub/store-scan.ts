@@ -12,7 +12,7 @@ export type Piece =
   /** Before the other pieces of a range whose index is intact. */
   | { readonly kind: 'index'; readonly aborted: readonly IndexedAbort[] }
   | { readonly kind: 'batches'; readonly batches: readonly Uint8Array[] }
-  | ({ readonly kind: 'lost'; readonly reason: string } & Span);
+  | ({ readonly kind: 'lost'; readonly reason: string; readonly objectEnd: number } & Span);
 
 /** In the order of the log. Fails with a `StoreError`. */
 export async function* scanStore(source: ObjectSource, tier: PartitionTier, span: Span): AsyncGenerator<Piece> {
@@ -42,5 +42,5 @@ async function readChunk(source: ObjectSource, tier: PartitionTier, chunk: TierC
 }
 
 function lost(span: Span, base: number, end: number, reason: string): Piece {
-  return { kind: 'lost', base: Math.max(base, span.base), end: Math.min(end, span.end), reason };
+  return { kind: 'lost', base: Math.max(base, span.base), end: Math.min(end, span.end), reason, objectEnd: end };
 }

@@ -13,6 +13,7 @@ import { readLocal } from '../local-log.ts';
 import { Pipeline } from '../pipeline.ts';
 import { putObject } from '../put.ts';
 import type { TierSizes } from '../sizes.ts';
+import { readGivenUp } from './given-up.ts';
 import { RangeDraft } from './range-draft.ts';
 import type { OpenTransaction } from './range-draft.ts';
 import { findSpanning } from './spanning.ts';
@@ -93,7 +94,8 @@ export class RangeWriter {
     const start = draft.end;
     // Only a range that is written again can begin below the log start.
     const from = Math.max(start, led.tier.logStart);
-    const read = readLocal(led.partition, clock, { from, end: plan.end, bytes: chunkBytes });
+    const givenUp = readGivenUp(this.#context, led, from);
+    const read = givenUp !== null ? Promise.resolve(givenUp) : readLocal(led.partition, clock, { from, end: plan.end, bytes: chunkBytes });
     // What precedes a hole, or batches that a full disk cannot read back, is still uploaded. The next upload reports the cause.
     const run = await read.catch((error: unknown) => (!isFirst && isLogError(error) ? null : Promise.reject(error)));
     if (run === null) return null;

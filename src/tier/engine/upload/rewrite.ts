@@ -7,10 +7,12 @@
 import { tierTermAt } from '../../../cluster/metadata/index.ts';
 import type { TierRange } from '../../../cluster/metadata/index.ts';
 import { listPages } from '../../../platform/ports/index.ts';
-import { loadChunk, loadIndex, offsetPrefix, parseKey, partitionPrefix } from '../../format/index.ts';
-import type { IndexName, ObjectName, ObjectSource, RangeIndex } from '../../format/index.ts';
+import { chunkAt, loadChunk, loadIndex, offsetPrefix, parseKey, partitionPrefix } from '../../format/index.ts';
+import type { IndexName, ObjectName, ObjectSource, RangeIndex, TierChunk } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
+import { isNeeded } from '../gaps.ts';
 import type { Leadership } from '../leadership.ts';
+import { readGivenUp, replaceChunk } from './given-up.ts';
 import type { UploadPlan } from './range-writer.ts';
 
 export const indexNameOf = ({ end, indexDigest, indexBytes }: TierRange): Required<IndexName> => ({
@@ -32,16 +34,28 @@ export async function planRelink(context: TierContext, led: Leadership, range: T
   return { ...wholeRange(range), earlier: loaded.index, open: loaded.index.spanning };
 }
 
-/** Null if some of its records are neither on disk nor in an earlier index. */
+/** Null if some of its records are neither on disk, nor in an earlier index, nor given up. */
 export async function planRewrite(context: TierContext, led: Leadership, range: TierRange): Promise<UploadPlan | null> {
   const [{ base }, whole] = [range, wholeRange(range)];
-  if (Math.max(base, led.tier.logStart) < led.partition.localStart) {
-    const earlier = await earlierIndex(context, led, range);
-    return earlier === null ? null : { ...whole, earlier, open: earlier.spanning };
+  const [from, { localStart }] = [Math.max(base, led.tier.logStart), led.partition];
+  if (from < localStart) {
+    const found = await earlierIndex(context, led, range);
+    const earlier = found && (await withWholeChunk(context, led, found));
+    if (earlier !== null) return { ...whole, earlier, open: earlier.spanning };
+    if (range.end <= localStart || readGivenUp(context, led, from) === null) return null;
   }
   const previous = led.tier.ranges.findLast((each) => each.end === base);
   const loaded = previous && (await loadIndex(sourceOf(context, led), led.place, indexNameOf(previous)));
   return { ...whole, earlier: null, open: loaded?.kind === 'loaded' ? loaded.index.spanning : [] };
+}
+
+/** The chunk that spans the local start cannot be put back from the disk alone. */
+async function withWholeChunk(context: TierContext, led: Leadership, index: RangeIndex): Promise<RangeIndex | null> {
+  const { localStart } = led.partition;
+  const chunk = chunkAt(index, localStart);
+  if (chunk === undefined || chunk.start === localStart) return index;
+  const loaded = await loadChunk(sourceOf(context, led), led.place, chunk);
+  return loaded.kind === 'loaded' ? index : replaceChunk(context, led, index, chunk);
 }
 
 /** Another `startedAt` tells every node that this is no extension, so that no earlier check counts for it. */
@@ -64,8 +78,9 @@ async function earlierIndex(context: TierContext, led: Leadership, range: TierRa
 
 /** It may be from an attempt that was never recorded. Nobody has then read back the chunks that the attempt added. */
 async function hasTrimmedChunks(context: TierContext, led: Leadership, { chunks, from }: RangeIndex): Promise<boolean> {
-  const { firstOffset, localStart } = led.partition;
-  for (const chunk of chunks.filter(({ start, end }) => end > Math.max(from, firstOffset) && start < localStart))
+  const isOnlyInStore = ({ start, end }: TierChunk): boolean =>
+    isNeeded(context.host.image(), led.tier, { base: start, end: Math.min(end, led.partition.localStart) });
+  for (const chunk of chunks.filter((each) => each.end > from && isOnlyInStore(each)))
     if ((await loadChunk(sourceOf(context, led), led.place, chunk)).kind !== 'loaded') return false;
   return true;
 }

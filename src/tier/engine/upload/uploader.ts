@@ -175,7 +175,7 @@ export class Uploader {
     this.#led.report('damage', {
       kind: 'damaged-object',
       message: `${reason}, and the disks no longer hold all of offsets ${range.base} to ${range.end - 1}, so they are not trimmed`,
-      next: `restore the object from the bucket's versions, or trim partition ${index} of ${topic} to offset ${range.end} with \`flotilla topic trim\``,
+      next: `restore the object from the bucket's versions, or see \`flotilla partition recover ${topic} ${index}\``,
     });
   }
 
