@@ -14,6 +14,7 @@ import type { DiskPressures } from './trim/disk-pressure.ts';
 import { localRetentionTarget, totalRetentionTarget } from './trim/retention.ts';
 import type { SettledTiers } from './trim/settled-tiers.ts';
 import { Verifier } from './trim/verifier.ts';
+import { planRewrite } from './upload/rewrite.ts';
 import { Uploader } from './upload/uploader.ts';
 import type { Uploads } from './upload/uploads.ts';
 
@@ -68,6 +69,11 @@ export class LedPartition {
     const { starts, localStart } = this.led.partition;
     starts.setVerified(this.led.place.tierId, Math.min(starts.verifiedEnd, localStart));
     this.#uploader.onLost(range, reason);
+  }
+
+  /** Whether {@link rewrite} would succeed. Fails with a `StoreError`. */
+  async canRewrite(range: TierRange): Promise<boolean> {
+    return (await planRewrite(this.#shared.context, this.led, range)) !== null;
   }
 
   enforceRetention(): void {

@@ -2,7 +2,7 @@
 import { Scheduler } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
 import { tierChanges } from '../../cluster/metadata/index.ts';
-import type { MetadataImage, TierRange } from '../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { ImportWait, Partition, TierMaintenance } from '../../partition/index.ts';
 import { Lane, longNow, Periodic } from '../../platform/ports/index.ts';
 import type { TierStatus } from '../status.ts';
@@ -73,8 +73,9 @@ export class LedPartitions implements TierPart, TierMaintenance<Partition> {
     this.#of(partition)?.enforceRetention();
   }
 
-  rewrite(partition: Partition, range: TierRange, reason: string): void {
-    this.#of(partition)?.rewrite(range, reason);
+  /** Null unless this node leads it. */
+  find(partition: Partition): LedPartition | null {
+    return this.#of(partition);
   }
 
   importWait(partition: Partition): ImportWait | null {

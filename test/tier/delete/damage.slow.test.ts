@@ -168,3 +168,31 @@ it.each([
     });
   },
 );
+
+it('gives up nothing of a range whose lost index an earlier one can replace', async () => {
+  await withTier({ nodes: 1 }, async (rig) => {
+    await filled(rig, 20);
+    await rig.produce(1);
+    await rig.untilUploaded();
+    const { end, indexDigest: digest } = rig.tier().ranges.at(-1);
+    for (const key of indexKeys(rig.tier(), { end, digest })) rig.store.objects.delete(key);
+    expect(await preview(rig)).toMatchObject({ status: 503, error: expect.stringContaining('uploaded again') });
+    await rounds(rig, 1);
+    expect(await preview(rig)).toMatchObject({ reason: 'no-loss' });
+    expect(await rig.read()).toEqual(rig.expected(0, 21));
+  });
+});
+
+it('ends the problem of an idle partition when the chunk that holds the local start is restored', async () => {
+  await withTier({ nodes: 1, sizes: { tierChunk: 1500 } }, async (rig) => {
+    await filled(rig, 32);
+    const { key } = chunkOf(rig, rig.leader().localStart);
+    const object = rig.store.objects.get(key);
+    rig.store.corrupt(key);
+    await preview(rig);
+    await rig.until('the problem', () => kinds(rig).includes('damaged-object'));
+    rig.store.objects.set(key, object);
+    await rig.until('its end', () => kinds(rig).length === 0);
+    expect(await rig.read()).toEqual(rig.expected(0, 32));
+  });
+});

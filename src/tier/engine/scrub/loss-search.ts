@@ -13,6 +13,7 @@ import type { IndexedAbort, ObjectSource } from '../../format/index.ts';
 import type { TierContext, TierPart } from '../context.ts';
 import { outsideGaps } from '../gaps.ts';
 import type { Span } from '../gaps.ts';
+import { Interrupted } from '../leadership.ts';
 import type { LedPartitions } from '../led-partitions.ts';
 import { scanStore } from './store-scan.ts';
 import type { Piece } from './store-scan.ts';
@@ -29,17 +30,18 @@ interface Assessment {
 
 export class LossSearch implements TierPart {
   readonly #context: TierContext;
-  readonly #uploads: Pick<LedPartitions, 'rewrite'>;
+  readonly #uploads: Pick<LedPartitions, 'find'>;
   readonly #source: ObjectSource;
   /** The last search that found a loss. */
   readonly #assessed = new WeakMap<Partition, Assessment>();
 
-  constructor(context: TierContext, uploads: Pick<LedPartitions, 'rewrite'>) {
+  constructor(context: TierContext, uploads: Pick<LedPartitions, 'find'>) {
     this.#context = context;
     this.#uploads = uploads;
     this.#source = { store: context.store.checks, crypto: context.host.options.ports.crypto };
     context.host.hosting.tierHooks.findLoss = (partition, skipsVerify) =>
       this.#find(partition, skipsVerify).catch((error: unknown) => {
+        if (error instanceof Interrupted) return { kind: 'unavailable', reason: error.message };
         if (!isStoreError(error)) throw error;
         return { kind: 'unavailable', reason: describeStoreError(error) };
       });
@@ -61,12 +63,16 @@ export class LossSearch implements TierPart {
     const plan = new LossPlan(partition, tier);
     await plan.read(this.#source, gapsOf(topic, tier.partition));
     const loss = await plan.finish();
-    const spanning = rangeAt(tier, plan.lost.at(-1)?.end ?? Infinity);
-    if (loss.kind === 'lost' && plan.reachesDisk && spanning !== null)
-      this.#uploads.rewrite(partition, spanning, loss.damage);
+    this.#assessed.delete(partition);
+    const spanning = plan.reachesDisk ? rangeAt(tier, plan.lost.at(-1)?.end ?? 0) : null;
+    if (loss.kind === 'lost' && spanning !== null) {
+      const led = this.#uploads.find(partition);
+      led?.rewrite(spanning, loss.damage);
+      if ((await led?.canRewrite(spanning)) !== false)
+        return { kind: 'unavailable', reason: `${loss.damage}, but its range is being uploaded again` };
+    }
     if (loss.kind === 'lost')
       this.#assessed.set(partition, { tierId: tier.tierId, gaps: topic?.gaps, lost: plan.lost, loss });
-    else this.#assessed.delete(partition);
     return loss;
   }
 

@@ -32,7 +32,7 @@ const keyOf = (tier: PartitionTier): string => `scrub ${partitionPrefix(tier)}`;
 
 export class Scrub implements TierPart {
   readonly #context: TierContext;
-  readonly #uploads: Pick<LedPartitions, 'rewrite'>;
+  readonly #uploads: Pick<LedPartitions, 'find'>;
   readonly #periods: TierPeriods;
   readonly #random: Random;
   readonly #rounds: Rounds;
@@ -42,7 +42,7 @@ export class Scrub implements TierPart {
   #completed = 0;
   #healed = 0;
 
-  constructor(context: TierContext, uploads: Pick<LedPartitions, 'rewrite'>) {
+  constructor(context: TierContext, uploads: Pick<LedPartitions, 'find'>) {
     const { config, ports } = context.host.options;
     this.#context = context;
     this.#uploads = uploads;
@@ -114,7 +114,7 @@ export class Scrub implements TierPart {
     const context = this.#context;
     const at = longNow(context.host.options.ports.clock);
     const healer: Healer = {
-      rewrite: (range, reason) => this.#uploads.rewrite(partition, range, reason),
+      rewrite: (range, reason) => this.#uploads.find(partition)?.rewrite(range, reason),
       onHealed: () => void (this.#healed += 1),
     };
     const scrub = new PartitionScrub(context, partition, tier, this.#scrubbed.get(key) ?? NO_FINDINGS, healer);

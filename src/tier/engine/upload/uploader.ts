@@ -37,6 +37,8 @@ export class Uploader {
   #lost: LostRange | null = null;
   /** The range that could not be written again. */
   #damaged: TierRange | null = null;
+  /** The operator may restore its object or give up its records, so the rewrite is tried again. */
+  #retry: { readonly reason: string; readonly at: number } | null = null;
 
   constructor(led: Leadership, uploads: Uploads, inheritedEnd: number, onProgress: () => void) {
     const { context, sizes } = uploads;
@@ -61,6 +63,8 @@ export class Uploader {
   advance(trimEnd: number): void {
     this.#trimEnd = trimEnd;
     if (this.#damaged !== null && !this.#isRecorded(this.#damaged)) this.onIntact(this.#damaged);
+    if (this.#damaged !== null && this.#retry !== null && this.#now() >= this.#retry.at)
+      this.onLost(this.#damaged, this.#retry.reason);
     const isDue = this.#timing.due(trimEnd) !== null || this.#lost !== null;
     this.#dueSince = isDue ? (this.#dueSince ?? this.#now()) : null;
     if (!isDue) this.#led.clear('upload');
@@ -172,6 +176,7 @@ export class Uploader {
   #reportDamage(range: TierRange, reason: string): void {
     const { topic, index } = this.#led.partition.id;
     this.#damaged = range;
+    this.#retry = { reason, at: this.#now() + this.#uploads.sizes.checkMs };
     this.#led.report('damage', {
       kind: 'damaged-object',
       message: `${reason}, and the disks no longer hold all of offsets ${range.base} to ${range.end - 1}, so they are not trimmed`,
