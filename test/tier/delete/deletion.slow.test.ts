@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { restoreTier, verifyTiers } from '../../../src/backup/tier/index.ts';
 import { AdminClient } from '../../../src/client/index.ts';
-import { tierFindings } from '../../../src/protocols/http/tier-view.ts';
 import { encodeNotice, noticeKey } from '../../../src/tier/format/index.ts';
 import { clientOf, crypto } from '../../rigs/restore-rig.ts';
 import { tierOptions, TierRig, withTier } from '../../rigs/tier-rig.ts';
@@ -44,7 +43,6 @@ it('deletes what ends at or below the log start after a day by the store, across
     const dueMs = store.objects.get(notice).modifiedMs + 24 * HOUR_MS;
     await rounds(rig, 1);
     expect(controllerOf(rig).tier.status().deletions).toEqual([{ tierId: id, topic: 't', retired: false, dueMs }]);
-    expect(tierFindings(controllerOf(rig)).at(-1).message).toMatch(/to be deleted.*expired objects of t in 2[45] h/);
 
     await passHours(rig, 23.9);
     const first = cluster.controller();

@@ -95,7 +95,10 @@ export class RangeWriter {
     // Only a range that is written again can begin below the log start.
     const from = Math.max(start, led.tier.logStart);
     const givenUp = readGivenUp(this.#context, led, from);
-    const read = givenUp !== null ? Promise.resolve(givenUp) : readLocal(led.partition, clock, { from, end: plan.end, bytes: chunkBytes });
+    const read =
+      givenUp !== null
+        ? Promise.resolve(givenUp)
+        : readLocal(led.partition, clock, { from, end: plan.end, bytes: chunkBytes });
     // What precedes a hole, or batches that a full disk cannot read back, is still uploaded. The next upload reports the cause.
     const run = await read.catch((error: unknown) => (!isFirst && isLogError(error) ? null : Promise.reject(error)));
     if (run === null) return null;
