@@ -7,6 +7,7 @@
  * a retry.
  */
 import { byteCount, offset } from '../../../raft/index.ts';
+import type { Offset } from '../../../raft/index.ts';
 import {
   BATCH_HEADER_SIZE,
   readBatchHeader,
@@ -17,12 +18,23 @@ import {
 import type { RawRecord } from '../../../storage/batch/index.ts';
 import { RangeDamaged } from '../../../storage/index.ts';
 import type { BatchRun, ReadLimit, Steps } from '../../../storage/index.ts';
-import type { Partition } from '../partition.ts';
+import type { Replica } from '../../replication/replica/index.ts';
+import type { PartitionRefusal } from '../outcome.ts';
 import type { ProducerBatch } from '../producers/producer.ts';
 
 export type RunSteps = <Result>(steps: Steps<Result>) => Result | Promise<Result>;
 
-export type ComparedPartition = Pick<Partition, 'replica' | 'firstOffset' | 'readStore'>;
+type StoredRun = { readonly kind: 'run'; readonly run: BatchRun } | PartitionRefusal;
+
+export interface ComparedPartition {
+  readonly replica: Replica;
+  readonly firstOffset: Offset;
+  readStore(
+    from: number,
+    limit: ReadLimit,
+    reader: { readonly name: string; readonly isSampling: boolean },
+  ): StoredRun | Promise<StoredRun>;
+}
 
 /** Null: the batch differs from every stored one with its sequences. */
 export type Original = ProducerBatch | null;

@@ -1,4 +1,4 @@
-/** Cuts the batches for one read out of a chunk. */
+/** Cuts the batches for one read out of a chunk, which its digest has shown to be whole batches. */
 import { Buffer } from 'node:buffer';
 import { byteCount, offset, term } from '../../../../raft/index.ts';
 import type { BatchPosition } from '../../../../raft/index.ts';
