@@ -33,8 +33,6 @@ export interface NodeConfig extends NodePorts {
   readonly workers?: { readonly nodes: readonly number[]; readonly key: string };
   readonly dataDirectory: string;
   readonly rebuildOnDamage: boolean;
-  /** Real nodes refuse tiered storage outside tests, until it is complete. */
-  readonly refusesTiering?: boolean;
   readonly clusterId: string | null;
   /** Null: the newest that all voters support. */
   readonly initialFeatureLevel: number | null;

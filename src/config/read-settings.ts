@@ -58,7 +58,6 @@ const NOT_SETTINGS = [
   'FLOTILLA_HOME',
   'FLOTILLA_DEBUG',
   'FLOTILLA_TEST_THRESHOLDS',
-  'FLOTILLA_TEST_TIERING',
 ];
 /** Kubernetes and Docker links set NAME_PORT=tcp://…, so a Service named flotilla-admin collides with FLOTILLA_ADMIN_PORT. */
 const SERVICE_LINK_VALUE = /^(tcp|udp|sctp):\/\//;

@@ -34,7 +34,6 @@ export function controllerSettings(config: NodeConfig): ConstructorParameters<ty
       autopilot: config.autopilot.initialMode,
       retention: (image, unit) =>
         retentionInForce(image, `log.retention.${unit}`, unit === 'ms' ? topics.retentionMs : topics.retentionBytes),
-      refusesTiering: config.refusesTiering === true,
     },
   };
 }

@@ -137,9 +137,8 @@ function configure(read: ReadSettings): Configured {
   if (made.kind === 'invalid') return refuse(CONFIG, `bad configuration:\n  ${made.problems.join('\n  ')}`, '');
   const dataDirectory = absolutePath(made.config.dataDirectory);
   const limits = { ...made.config.limits, openFilesMax: segmentFilesMax(made.config.limits, openFileLimit()) };
-  const refusesTiering = process.env['FLOTILLA_TEST_TIERING'] !== '1';
   return {
-    config: { ...made.config, ...testThresholds(), dataDirectory, limits, refusesTiering },
+    config: { ...made.config, ...testThresholds(), dataDirectory, limits },
     settings: read.settings,
     warnings: read.warnings,
   };

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { it, onTestFinished, vi } from 'vitest';
+import { it, onTestFinished } from 'vitest';
 import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
 import { apiOf, open, row, screenshot, see, stat, useBrowser, visit } from './page.ts';
 
@@ -12,7 +12,6 @@ it('shows both tiers, the lag, and a store that has gone', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'flotilla-tiers-'));
   const store = join(directory, 'store');
   mkdirSync(store);
-  vi.stubEnv('FLOTILLA_TEST_TIERING', '1');
   const cluster = await startRealCluster({ nodes: 1, faults: false, settings: { 'remote.storage.location': store } });
   onTestFinished(async () => {
     await cluster.stop();

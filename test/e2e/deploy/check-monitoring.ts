@@ -67,7 +67,6 @@ const startNode = ({ id, kafka, peer, admin }) =>
     FLOTILLA_SSL_CERTIFICATE_LOCATION: join(certificates, 'nodes', 'localhost', 'node.pem'),
     FLOTILLA_OFFSETS_TOPIC_NUM_PARTITIONS: 3,
     FLOTILLA_REMOTE_STORAGE_LOCATION: store,
-    FLOTILLA_TEST_TIERING: 1,
   });
 
 async function api(path) {

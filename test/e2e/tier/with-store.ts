@@ -19,7 +19,7 @@ export async function withStore(kind: string, body: (store: Store) => Promise<vo
   const server = await startS3Server(kind, 'history');
   try {
     const proxy = await startStoreProxy(server.port, LATENCY_MS);
-    Object.assign(process.env, server.environment, { FLOTILLA_TEST_TIERING: '1' });
+    Object.assign(process.env, server.environment);
     const settings = { 'remote.storage.location': LOCATION, 'remote.storage.s3.endpoint': proxy.endpoint };
     try {
       await body({ proxy, pid: server.pid, settings });

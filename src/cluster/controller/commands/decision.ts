@@ -34,7 +34,6 @@ export interface ControllerDefaults {
   readonly autopilot?: AutopilotMode;
   /** The nodes' retention, for topics that set none. Default: the built-in one. */
   readonly retention?: (image: MetadataImage, unit: 'ms' | 'bytes') => number;
-  readonly refusesTiering?: boolean;
 }
 
 export interface MemberVersion {

@@ -42,7 +42,6 @@ export function isCompacted(image: MetadataImage, topic: Configured): boolean {
 export function invalidTiering(image: MetadataImage, topic: Candidate, context: TierContext): string | null {
   const { defaults, store } = context;
   if (!wantsTiering(topic)) return topic.tier === undefined ? null : invalidDisabling(image, topic);
-  if (topic.tier === undefined && defaults.refusesTiering === true) return 'tiered storage is not available yet';
   return (
     tierConflict(image, topic) ??
     invalidLimits(image, topic, null, defaults) ??
