@@ -194,6 +194,7 @@ describe('documents', () => {
       'memory-view',
       'tier-view',
     ].map((name) => read(`src/protocols/http/${name}.ts`));
+    source.push(read('src/tier/engine/delete/index.ts'), read('src/tier/engine/scrub/scrub.ts'));
     const all = source.join('').match(/(?<=\b(?:gauge|counter|counterIfKnown|histogram)\(\s*')\w+/g) ?? [];
     const rows = rowsUnder(read('docs/operate/monitoring.md'), '| subject | metrics |');
     expect(all).toContain('up');

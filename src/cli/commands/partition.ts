@@ -135,7 +135,9 @@ export async function recoverPartition(
     throw new CliError(
       EXIT.usage,
       'recovery discards the records of which no reachable replica has a good copy',
-      'restore the file from a copy of the data directory, or move away one that does not belong there, and restart the node; or add --accept-loss to continue',
+      loss?.inStore === true
+        ? 'put back a good version of the object in the store, or add --accept-loss to continue'
+        : 'restore the file from a copy of the data directory, or move away one that does not belong there, and restart the node; or add --accept-loss to continue',
     );
   }
   if (loss?.unproven !== undefined)

@@ -201,7 +201,8 @@ export class GapRecovery {
     const loss = {
       ...describeLoss(self.node, partition, { holes: [], unasked: [] }, found.plan),
       damage: found.damage,
-    };
+      inStore: true,
+    } as const;
     if (request.isDryRun === true) return { kind: 'accepted', accepted: loss };
     return this.#giveUp(partition, term, [], found.plan, loss);
   }

@@ -31,6 +31,8 @@ export interface LossAccepted {
   readonly lost: { readonly from: number; readonly to: number } | null;
   /** File and byte; null: what is lost never reached the files. */
   readonly damage: string | null;
+  /** `damage` names an object in the store of a tiered topic instead. */
+  readonly inStore?: true;
   /** Paths on that node of the files that were put aside. */
   readonly aside: readonly string[];
   readonly gaps: readonly LostRange[];

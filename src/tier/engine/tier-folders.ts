@@ -1,4 +1,4 @@
-/** Questions about the folders of a store. */
+/** Tells a tier's folder from one that is empty, or holds only other files. */
 import { listPages } from '../../platform/ports/index.ts';
 import type { ObjectStore } from '../../platform/ports/index.ts';
 import { parseKey, tierPrefix } from '../format/index.ts';

@@ -40,7 +40,7 @@ it('readers wait at a lost chunk until its loss is accepted, and the gap lasts u
     expect(offsets.at(-1)).toBe(chunk.start - 1);
     await rig.until('the problem', () => kinds(rig).includes('damaged-object'));
 
-    const loss = { gaps: [{ firstOffset: chunk.start, endOffset: chunk.end }], withheld: [] };
+    const loss = { gaps: [{ firstOffset: chunk.start, endOffset: chunk.end }], withheld: [], inStore: true };
     expect((await preview(rig)).accepted).toMatchObject({ ...loss, damage: expect.stringContaining(chunk.key) });
     expect(gaps(rig)).toEqual([]);
     expect((await accept(rig)).accepted).toMatchObject(loss);

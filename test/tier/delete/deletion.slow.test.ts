@@ -1,3 +1,4 @@
+/** Notices and the deletion of objects, through controller changes, store faults and copied data directories. */
 import { expect, it } from 'vitest';
 import { restoreTier, verifyTiers } from '../../../src/backup/tier/index.ts';
 import { AdminClient } from '../../../src/client/index.ts';

@@ -1,3 +1,4 @@
+/** What the scrub of the store heals, what it reports, and what it must not take for damage. */
 import { expect, it } from 'vitest';
 import { indexKeys } from '../../../src/tier/format/index.ts';
 import { withTier } from '../../rigs/tier-rig.ts';

@@ -1,4 +1,4 @@
-/** What awaits deletion, for the operator. */
+/** Lists the topics whose objects await deletion, and when they are due, for the status. */
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { NoticedTier, StoredNotice } from '../../format/index.ts';
 import type { PendingDeletion } from '../../status.ts';

@@ -51,7 +51,7 @@ export class UnknownTiers implements TierPart {
     problems.report(PROBLEM, {
       kind: PROBLEM,
       message: `${store.background.location} has tiers that this cluster does not know: ${names}`,
-      next: 'they belong to another cluster or to lost metadata: import them with `flotilla tier restore`, or remove their folders if nobody needs them',
+      next: 'if no other cluster uses them, import them with `flotilla tier restore`, or remove their folders',
     });
     return pollMs;
   }
