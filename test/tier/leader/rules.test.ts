@@ -19,7 +19,10 @@ it('neither an earlier loss nor an uncompared election lets a short log restart'
 });
 
 it('the terms that a salvage has guessed cost no log', () => {
-  const terms = [{ term: 2, start: 0 }, { term: 3, start: 95 }];
+  const terms = [
+    { term: 2, start: 0 },
+    { term: 3, start: 95 },
+  ];
   const record = { leaderTerm: 5, uncleanTerm: 5, lossTerms: [5] };
   expect(stepOf(record, { end: 120, terms })).toBe('restart');
   expect(stepOf(record, { end: 120, terms }, [{ base: 95, end: 105 }])).toBe('lead');

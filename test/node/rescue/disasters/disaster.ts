@@ -36,7 +36,7 @@ const topic = fc.record({
   isRecreated: fc.boolean(),
 });
 
-const untiered = fc
+export const disasters = fc
   .record({
     seed: fc.noShrink(fc.nat()),
     fates: fc
@@ -57,14 +57,19 @@ const untiered = fc
   })
   .filter(({ fates }) => fates.some(({ disk }) => disk !== 'gone'));
 
-/** One more topic. No effect at the floor. */
 const tieredTopic = fc.record({
   replicas: fc.constantFrom(3, 3, 1, 2),
   createdIn: fc.constantFrom(0, 0, 0, 1),
   isTrimmed: fc.constantFrom(true, true, false),
 });
 
-export const disasters = fc.tuple(untiered, sometimes(tieredTopic)).map(([rest, tiered]) => ({ ...rest, tiered }));
+/** With one more topic, which is tiered. */
+export const tieredDisasters = fc
+  .tuple(disasters, tieredTopic)
+  .map(([rest, tiered]) => ({ ...rest, tiered }))
+  .filter(({ isAtFloor }) => !isAtFloor);
 
-export type Disaster = typeof disasters extends fc.Arbitrary<infer Value> ? Value : never;
+type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never;
+
+export type Disaster = ValueOf<typeof disasters> & { readonly tiered?: ValueOf<typeof tieredTopic> | null };
 export type Fate = Disaster['fates'][number];

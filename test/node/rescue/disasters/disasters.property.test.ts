@@ -8,7 +8,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { describeCluster } from '../../../../chaos/checkers/index.ts';
 import { seedRange } from '../../../seed.ts';
-import { disasters } from './disaster.ts';
+import { disasters, tieredDisasters } from './disaster.ts';
 import type { Disaster } from './disaster.ts';
 import { strike, valuesOn } from './disks.ts';
 import { History } from './history.ts';
@@ -33,29 +33,27 @@ async function survive(disaster: Disaster, plant: Plant = (report) => report): P
   }
 }
 
+function search(generated: fc.Arbitrary<Disaster>, seed: number): Promise<void> {
+  const property = fc.asyncProperty(generated, (disaster) => survive(disaster));
+  return fc.assert(property, {
+    seed,
+    numRuns: 1,
+    unbiased: true,
+    endOnFailure: process.env['DISASTER_SHRINK'] !== '1',
+  });
+}
+
 /** The only survivor's metadata has lost the registration of a partition's leader. */
 const ONCE_FAILED = [3260];
 
 it.each([...seedRange(Number(process.env['DISASTER_RUNS'] ?? 2)), ...ONCE_FAILED])(
   'a cluster is rescued from the disaster of TEST_SEED=%i',
-  (seed) =>
-    fc.assert(
-      fc.asyncProperty(disasters, (disaster) => survive(disaster)),
-      {
-        seed,
-        numRuns: 1,
-        unbiased: true,
-        endOnFailure: process.env['DISASTER_SHRINK'] !== '1',
-      },
-    ),
+  (seed) => search(disasters, seed),
 );
 
 it.each(seedRange(Number(process.env['TIERED_DISASTER_RUNS'] ?? 1)))(
   'a tiered topic keeps its uploads in the disaster of TEST_SEED=%i',
-  (seed) => {
-    const withTier = disasters.filter(({ tiered, isAtFloor }) => tiered !== null && !isAtFloor);
-    return survive(fc.sample(withTier, { seed: seed + 1_000_000, numRuns: 1, unbiased: true })[0]);
-  },
+  (seed) => search(tieredDisasters, seed),
 );
 
 it('notices a plan that picks stale metadata', async () => {

@@ -76,7 +76,7 @@ export class History {
       ...(isAtFloor ? [`feature.level.initial=${FLOOR_LEVEL}`] : []),
     ];
     const options = { seed, nodes: 2 * fates.length, voters: this.#voters.length, settings };
-    this.#tiered = isAtFloor ? null : (disaster.tiered ?? null);
+    this.#tiered = disaster.tiered ?? null;
     this.cluster = new SimCluster(
       this.#tiered === null ? options : { seed, ...tierOptions({ ...options, ...SMALL_TIER }) },
     );
