@@ -63,10 +63,20 @@ const tieredTopic = fc.record({
   isTrimmed: fc.constantFrom(true, true, false),
 });
 
+/** Only the first node is left, and it has missed the later uploads. Chance alone seldom leads to that. */
+function onlyStale(each: ValueOf<typeof fate>, at: number): ValueOf<typeof fate> {
+  if (at > 0) return { ...each, staleFrom: null, disk: 'gone' };
+  return { ...each, staleFrom: each.staleFrom ?? 1, disk: each.disk === 'gone' ? 'intact' : each.disk };
+}
+
 /** With one more topic, which is tiered. */
 export const tieredDisasters = fc
-  .tuple(disasters, tieredTopic)
-  .map(([rest, tiered]) => ({ ...rest, tiered }))
+  .tuple(disasters, tieredTopic, fc.boolean())
+  .map(([rest, tiered, losesUploads]) => ({
+    ...rest,
+    tiered,
+    fates: losesUploads ? rest.fates.map(onlyStale) : rest.fates,
+  }))
   .filter(({ isAtFloor }) => !isAtFloor);
 
 type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never;
