@@ -23,6 +23,8 @@ interface ListEntry extends Edit {
   readonly rule?: string;
   /** The test file that must fail. */
   readonly caughtBy?: string;
+  /** Part of the name of the test in that file. */
+  readonly test?: string;
   /** Options of `chaos explore`. */
   readonly arguments?: string;
   readonly environment?: Readonly<Record<string, string>>;
@@ -74,6 +76,10 @@ export const SOURCE_SUITES = {
   rescue: {
     list: 'test/node/rescue/mutants.json',
     args: () => [...vitest('test/node/rescue/disasters'), '-t', 'TEST_SEED'],
+  },
+  tier: {
+    list: 'test/tier/mutants.json',
+    args: ({ caughtBy = 'test/tier', test }) => [...vitest(caughtBy), ...(test === undefined ? [] : ['-t', test])],
   },
   explore: {
     list: 'chaos/explore/mutants.json',

@@ -150,6 +150,12 @@ function drawNodes(random: Random): { readonly nodes: number; readonly voters: n
   return { voters, nodes: voters === 1 ? 1 + random.below(4) : voters + more };
 }
 
+/** More nodes cost time, and add nothing to a tier. The fourth lets replicas move. */
+function drawFewNodes(random: Random): { readonly nodes: number; readonly voters: number } {
+  const nodes = oneOf(random, 3, 3, 3, 3, 3, 4, 4, 1);
+  return { nodes, voters: Math.min(3, nodes) };
+}
+
 function drawSettings(random: Random, { compacted, migrants }: WorkloadShape): readonly string[] {
   const tail = oneOf(random, 0, 65_536, 4_194_304);
   return [
@@ -241,7 +247,7 @@ function clusterOf(
   random: Random,
   { profile, nodes: asked, shape = {} }: ShapeOptions,
 ): Record<'nodes' | 'voters' | 'workers' | 'machines', number> {
-  const drawn = drawNodes(random);
+  const drawn = profile === 'tiered' ? drawFewNodes(random) : drawNodes(random);
   const workers = shape.workers ?? (profile === 'machines' ? 2 : 1);
   const fixed = shape.nodes ?? asked ?? (workers > 1 ? 3 * workers : undefined);
   const nodes = fixed ?? drawn.nodes;

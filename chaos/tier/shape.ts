@@ -32,10 +32,10 @@ function oneOf<T>(random: Random, first: T, ...others: readonly T[]): T {
 
 function drawTierSizes(random: Random): Sizes {
   return {
-    tierChunk: oneOf(random, 256, 1024, 4096),
+    tierChunk: oneOf(random, 512, 1024, 4096),
     tierUpload: oneOf(random, 2048, 8192),
     tierRange: oneOf(random, 2048, 8192, 1 << 20),
-    tierCache: oneOf(random, 8192, 8192, 1 << 20),
+    tierCache: oneOf(random, 65_536, 65_536, 1 << 20),
     tierUploadMs: oneOf(random, 400, 1000),
     tierCheckMs: oneOf(random, 300, 800),
     tierNoticeMs: oneOf(random, 1500, 3000),
