@@ -34,6 +34,6 @@ export { votesRegained } from './endings.ts';
 export { LastCopies } from './last-copies.ts';
 export { RecordLedger } from './record-ledger.ts';
 export type { LedgerBatch, LedgerRecord, PartitionLedger } from './record-ledger.ts';
-export { batchesOfChunk, digestOf, isIntact, recordsInStore } from './store-copies.ts';
+export { batchesOfChunk, digestOf, isIntact, recordsInStore, unsyncedMs } from './store-copies.ts';
 export { copiesInFile, copiesInLog, copiesOnDisk, LOGS, recordsOf, segmentsOf } from './stored-copies.ts';
 export type { StoredCopy } from './stored-copies.ts';

@@ -9,6 +9,9 @@ import type { LedgerBatch, LedgerRecord, PartitionLedger } from './record-ledger
 
 const digests = new WeakMap<Buffer, string>();
 
+/** How long the store may still lose what it has acknowledged: less than the wait before a check, also on a fast clock. */
+export const unsyncedMs = (cluster: SimCluster): number => 0.8 * (cluster.config(1).thresholds?.tierCheckMs ?? 0);
+
 export function digestOf(contents: Buffer): string {
   const digest = digests.get(contents) ?? createHash('sha256').update(contents).digest('hex');
   digests.set(contents, digest);

@@ -3,6 +3,7 @@
  * it, and an older index loses only one of its copies. Anything else may be the last copy, so it is only misread for a while.
  */
 import type { Partition } from '../../src/cluster/metadata/index.ts';
+import { unsyncedMs } from '../checkers/index.ts';
 import type { CallFault, ObjectDamage } from '../schedule/store-decisions.ts';
 import type { StoreCondition } from '../sim/index.ts';
 import { duration, leaderOfSomething, pick } from './harm.ts';
@@ -13,9 +14,6 @@ type Fault = (context: FaultContext) => void;
 
 const DAMAGES: readonly ObjectDamage[] = ['flip', 'truncate', 'extend'];
 const PATIENCE_MS = 6000;
-
-/** Less than the wait before a check, also on a fast clock. */
-const unsyncedMs = ({ cluster }: FaultContext): number => (cluster.config(1).thresholds?.tierCheckMs ?? 0) * 0.8;
 
 /** A fragile topic's leader may be the only replica that could upload a lost object again. */
 function tieredTopic({ cluster, random, budget }: FaultContext): string | null {
@@ -57,7 +55,7 @@ function calls(...faults: readonly CallFault['fault'][]): Fault {
 function spoil(context: FaultContext, how: ObjectDamage): void {
   const topic = tieredTopic(context);
   const every = 1 + context.random.below(3);
-  if (topic !== null) context.act({ kind: 'store-spoil', topic, how, milliseconds: unsyncedMs(context), every });
+  if (topic !== null) context.act({ kind: 'store-spoil', topic, how, milliseconds: unsyncedMs(context.cluster), every });
 }
 
 function damageIndex(context: FaultContext): void {
@@ -65,7 +63,7 @@ function damageIndex(context: FaultContext): void {
   const topic = tieredTopic(context);
   const [how, copy] = [pick(random, [...DAMAGES, 'forget'] as const) ?? 'flip', random.below(2) === 0 ? 0 : 1] as const;
   if (topic !== null)
-    act({ kind: 'store-index', topic, how, nth: random.below(100), copy, milliseconds: unsyncedMs(context) });
+    act({ kind: 'store-index', topic, how, nth: random.below(100), copy, milliseconds: unsyncedMs(context.cluster) });
 }
 
 /** A follower is away until the tier has passed its log end. The leader then dies, and the follower is elected uncleanly. */

@@ -1,7 +1,7 @@
 /**
  * What must hold of the tier once the faults have ended.
  *
- *   T6  uploads, trims and deletions catch up; a store that hangs delays neither a write nor a read of the newest records
+ *   T6  uploads, trims and deletions catch up; a store that stalls delays neither a write nor a read of the newest records
  *   T1  every recorded range is readable in the store
  */
 import { AdminClient, Consumer, Producer } from '../../src/client/index.ts';
@@ -86,7 +86,7 @@ async function untilNone({ cluster }: Stage, find: () => Problem | null): Promis
   }
 }
 
-/** One consumer reads the end of a partition of `topic`, and the start of all others. */
+/** One consumer reads the end of a partition of `topic`, and the last uploads of all others, which no cache has yet. */
 export async function servesWithoutStore({ cluster }: Stage, checks: TierChecks, topic: string): Promise<void> {
   const client = cluster.client('local-prober');
   const producer = new Producer(client, { acks: 'all' });
@@ -95,7 +95,7 @@ export async function servesWithoutStore({ cluster }: Stage, checks: TierChecks,
   const others = checks.logs().filter(({ ledger: { id } }) => id.topic !== topic || id.index !== 0);
   const assignments = [
     { topic, partition: 0, from: { offset: await cluster.wait(send()) } },
-    ...others.map(({ ledger: { id }, start }) => ({ topic: id.topic, partition: id.index, from: { offset: start } })),
+    ...others.map(({ ledger: { id }, start, tier }) => ({ topic: id.topic, partition: id.index, from: { offset: Math.max(start, tier.tieredEnd - 1) } })),
   ];
   const consumer = new Consumer(client, { assignments, maxWaitMs: 50 });
   const roundTrip = async (): Promise<void> => {
@@ -106,13 +106,13 @@ export async function servesWithoutStore({ cluster }: Stage, checks: TierChecks,
       );
   };
   const { store } = checks.history;
-  store.condition = 'hung';
+  store.fault = () => ({ kind: 'delay', afterMs: PROBES * LOCAL_MS });
   for (let probe = 0; probe < PROBES; probe += 1) {
     const since = cluster.world.now();
     await cluster.wait(roundTrip());
     const took = Math.round(cluster.world.now() - since);
     checked('T6');
-    if (took > LOCAL_MS) violated('T6', `while the store hung, a write to ${topic} and its read took ${took} ms`);
+    if (took > LOCAL_MS) violated('T6', `while the store stalled, a write to ${topic} and its read took ${took} ms`);
   }
-  store.condition = 'up';
+  store.heal();
 }

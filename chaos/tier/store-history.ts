@@ -21,16 +21,20 @@ export class StoreHistory {
   /** Called when an upload replaces an object that a fault has damaged or taken. */
   onRepair: (() => void) | null = null;
   readonly #written = new Map<string, Buffer>();
+  /** When each object last became intact. */
+  readonly #writtenAt = new Map<string, number>();
   readonly #readBack = new Set<string>();
   readonly #indexes = new Map<string, RangeIndex>();
 
-  constructor(store: SimStore) {
+  /** A read counts once the object is `unsyncedMs` old. */
+  constructor(store: SimStore, unsyncedMs: number) {
     this.store = store;
     store.onChange = (request, contents) => (contents === null ? this.#delete(request) : this.#put(request, contents));
     const read = store.read.bind(store);
     store.read = (request) => {
       const contents = read(request);
-      if (contents !== null && isIntact(store, request.key)) this.#readBack.add(request.key);
+      const age = store.wallNow() - (this.#writtenAt.get(request.key) ?? Infinity);
+      if (contents !== null && age >= unsyncedMs && isIntact(store, request.key)) this.#readBack.add(request.key);
       return contents;
     };
   }
@@ -63,7 +67,9 @@ export class StoreHistory {
     if (notice !== null && !this.store.objects.has(key))
       this.notices.set(key, { ...notice, writtenMs: this.store.wallNow(), removedMs: null });
     if (parseKey(key)?.digest !== digestOf(contents)) return;
-    if (this.#written.has(key) && !isIntact(this.store, key)) this.onRepair?.();
+    if (isIntact(this.store, key)) return;
+    if (this.#written.has(key)) this.onRepair?.();
+    this.#writtenAt.set(key, this.store.wallNow());
     this.#written.set(key, contents);
   }
 

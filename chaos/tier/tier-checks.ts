@@ -7,7 +7,7 @@
  *   T6  a node has a bounded number of calls waiting for the store
  */
 import { isDeepStrictEqual } from 'node:util';
-import { offset as toOffset, termBefore } from '../../raft/index.ts';
+import { offset as toOffset, present, termBefore } from '../../raft/index.ts';
 import { partitionTier, tierChanges, tierTermAt } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, PartitionTier } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
@@ -15,7 +15,7 @@ import { chunkKey, parseKey } from '../../src/tier/format/index.ts';
 import type { TierKey } from '../../src/tier/format/index.ts';
 import type { LogChange } from '../../storage/index.ts';
 import { checked } from '../activity.ts';
-import { isIntact } from '../checkers/index.ts';
+import { isIntact, unsyncedMs } from '../checkers/index.ts';
 import type { RecordLedger } from '../checkers/index.ts';
 import { violated, Violation } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
@@ -50,10 +50,11 @@ export class TierChecks {
   #image: MetadataImage | null = null;
 
   /** Make it before the nodes start. `ledger` must be following the cluster. */
-  constructor(stage: Stage, ledger: RecordLedger, noticeMs: number) {
-    [this.#stage, this.#ledger, this.#noticeMs] = [stage, ledger, noticeMs];
+  constructor(stage: Stage, ledger: RecordLedger) {
     const { cluster, markers } = stage;
-    this.history = new StoreHistory(cluster.store());
+    const noticeMs = present(cluster.config(1).thresholds?.tierNoticeMs, 'the wait of a notice');
+    [this.#stage, this.#ledger, this.#noticeMs] = [stage, ledger, noticeMs];
+    this.history = new StoreHistory(cluster.store(), unsyncedMs(cluster));
     this.history.onDelete = (key, object, machine) => this.#inStep(() => this.#judgeDelete(key, object, machine));
     this.history.onRepair = () => markers.reach('tier-uploaded-again');
     ledger.onChange = (node, partition, change) => this.#inStep(() => this.#noteChange(node, partition, change));
@@ -167,7 +168,7 @@ export class TierChecks {
       const key = chunkKey(tier, chunk);
       const what = `${trimmed}, although the store's copy of [${chunk.start},${chunk.end})`;
       if (!isIntact(store, key)) violated('T1', `${what} is missing or damaged`);
-      if (decides && !this.history.wasReadBack(key)) violated('T1', `${what} was never read back`);
+      if (decides && !this.history.wasReadBack(key)) violated('T1', `${what} was not read back once it was synced`);
     }
   }
 

@@ -34,7 +34,7 @@ export class Tiering {
     [this.#stage, this.#shape] = [stage, shape];
     const { latencyMs, skewMs, pageSize } = shape;
     Object.assign(stage.cluster.store(), { latencyMs, skewMs, pageSize });
-    this.checks = new TierChecks(stage, ledger, present(shape.sizes.tierNoticeMs, 'the wait of a notice'));
+    this.checks = new TierChecks(stage, ledger);
   }
 
   /** The workload must be running. */
@@ -68,9 +68,9 @@ export class Tiering {
   async audit(): Promise<void> {
     const [stage, checks] = [this.#stage, this.checks];
     await tierCatchesUp(stage, checks);
+    await servesWithoutStore(stage, checks, 't');
     const client = stage.cluster.client('tier-auditor');
     await stage.cluster.wait(Promise.all(checks.logs().map((log) => readsRecorded(client, log, 'T3'))));
-    await servesWithoutStore(stage, checks, 't');
   }
 
   /** It kills the cluster. */
