@@ -44,7 +44,7 @@ function findLag({ cluster }: Stage, { tier, ledger: { id, name } }: RecordedLog
   // The newest segment with records stays, and so do as many as `local.retention.bytes` needs.
   const [oldest, ...others] = leader.replica.log.set.segments.filter(({ end }) => end > leader.localStart);
   const left = others.reduce((sum, { bytes }) => sum + bytes, 0);
-  const isDue = left > Number(configs?.get('local.retention.bytes') ?? 0);
+  const isDue = left > Number(configs?.get('local.retention.bytes') ?? (configs?.has('local.retention.ms') ? 0 : Infinity));
   return isDue ? ['T6', `the leader of ${name} keeps [${oldest?.base},${oldest?.end}) on its disk`] : null;
 }
 
