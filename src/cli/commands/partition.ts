@@ -137,7 +137,8 @@ export async function recoverPartition(
       'recovery discards the records of which no reachable replica has a good copy',
       loss?.inStore === true
         ? 'put back a good version of the object in the store, or add --accept-loss to continue'
-        : 'restore the file from a copy of the data directory, or move away one that does not belong there, and restart the node; or add --accept-loss to continue',
+        : 'restore the file from a copy of the data directory, or move away one that does not belong there, ' +
+            'and restart the node; or add --accept-loss to continue',
     );
   }
   if (loss?.unproven !== undefined)
