@@ -1,4 +1,4 @@
-/** The contract between a node and its tier engine. */
+/** The contract between a node and its tier engine, which it loads only if it has a store. */
 import type { NodeId } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import type { CommandPort, Controller, ControllerClient } from '../cluster/controller/index.ts';

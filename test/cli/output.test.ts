@@ -75,6 +75,7 @@ describe('the command line', () => {
           'backup list',
           'backup verify',
           'backup prune',
+          'tier list',
         ].includes(`${group} ${leaf.name()}`)
       ) {
         expect(options, `${group} ${leaf.name()}`).toEqual(

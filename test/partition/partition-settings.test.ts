@@ -18,6 +18,7 @@ type Config = readonly [scope: ConfigScope, key: string, value: string];
 const TOPIC: ConfigScope = { kind: 'topic', topicId: 't' };
 const CLUSTER: ConfigScope = { kind: 'cluster' };
 const BROKER_2: ConfigScope = { kind: 'broker', node: nodeId(2) };
+const TIERED: Config = [TOPIC, 'remote.storage.enable', 'true'];
 
 /** Of a topic of three replicas, as they are at `node`. */
 function settingsAt(
@@ -34,6 +35,7 @@ function settingsAt(
       { kind: 'topic-created', topicId: 't', name: 'orders', internal: false },
       ...configs.map(([scope, key, value]) => ({ kind: 'config-set', scope, key, value }) as const),
       { kind: 'partition-created', topicId: 't', partition: 0, replicas, isr: replicas, leadership, replication },
+      ...(configs.includes(TIERED) ? [{ kind: 'tier-set', topicId: 't', tierId: 'tier' } as const] : []),
     ],
     offset(0),
     term(1),
@@ -92,7 +94,8 @@ describe('the settings of a partition', () => {
       const value = otherValue(definition);
       const inherited = present(definition.clusterKey, 'its name there');
       // Else its level would show nowhere.
-      const around: readonly Config[] = key === 'compression.gzip.level' ? [[TOPIC, 'compression.type', 'gzip']] : [];
+      const around: Config[] = key === 'compression.gzip.level' ? [[TOPIC, 'compression.type', 'gzip']] : [];
+      if (/^(local|remote)\./.test(key)) around.push(TIERED);
       const plain = settingsAt(1, around);
       const own = settingsAt(1, [...around, [TOPIC, key, value]]);
       const isIdle = definition.doc.startsWith('Ignored') || CONTROLLERS_OWN.includes(key);

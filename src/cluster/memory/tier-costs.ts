@@ -1,4 +1,4 @@
-/** What the metadata of tiered storage is charged. */
+/** What the metadata of tiered storage is charged, for each partition and each uploaded range. */
 import { tierEntries } from '../metadata/index.ts';
 import type { PartitionTier, Tiers } from '../metadata/index.ts';
 import { STATE_KINDS } from './kinds.ts';

@@ -1,4 +1,4 @@
-/** What the parts of the engine share. */
+/** What the parts of the tier engine share, and the life cycle of each part. */
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { TierHost } from '../service.ts';
 import type { TierStatus } from '../status.ts';

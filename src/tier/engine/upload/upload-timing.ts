@@ -1,4 +1,4 @@
-/** Decides when a partition uploads, and how far. */
+/** Decides when the leader of a tiered partition uploads, and up to which offset. */
 import { longNow } from '../../../platform/ports/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import type { Leadership } from '../leadership.ts';

@@ -1,4 +1,4 @@
-/** What the uploads of all partitions of a node share. */
+/** What the uploads of all partitions of a node share: their turns, and a cache of indexes. */
 import type { TierRange } from '../../../cluster/metadata/index.ts';
 import { Lane } from '../../../platform/ports/index.ts';
 import type { RangeIndex } from '../../format/index.ts';
