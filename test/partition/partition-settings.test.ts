@@ -96,6 +96,7 @@ describe('the settings of a partition', () => {
       // Else its level would show nowhere.
       const around: Config[] = key === 'compression.gzip.level' ? [[TOPIC, 'compression.type', 'gzip']] : [];
       if (/^(local|remote)\./.test(key)) around.push(TIERED);
+      if (key === 'remote.copy.lag.bytes') around.push([TOPIC, 'remote.copy.lag.ms', '-1']);
       const plain = settingsAt(1, around);
       const own = settingsAt(1, [...around, [TOPIC, key, value]]);
       const isIdle = definition.doc.startsWith('Ignored') || CONTROLLERS_OWN.includes(key);

@@ -4,7 +4,6 @@
  */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { emptyImage } from '../../../src/cluster/metadata/index.ts';
 import { StoreError, sleep } from '../../../src/platform/ports/index.ts';
 import { ChunkReads } from '../../../src/tier/engine/read/chunk-reads.ts';
 import { Downloads } from '../../../src/tier/engine/read/downloads.ts';
@@ -46,7 +45,10 @@ class Rig {
     };
     const options = { config: { thresholds: { tierCache: cacheBytes } }, ports: { clock: this.clock, crypto } };
     const hosting = { partition: (_, index) => this.sources[index].partition };
-    this.downloads = new Downloads({ host: { options, hosting, image: emptyImage }, store: { reads: { get: (key) => this.#get(key) } } });
+    this.downloads = new Downloads({
+      host: { options, hosting, image: () => ({ topicsById: new Map() }) },
+      store: { reads: { get: (key) => this.#get(key) } },
+    });
     this.reads = new ChunkReads(this.downloads, this.clock);
   }
 
