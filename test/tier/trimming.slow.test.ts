@@ -37,6 +37,24 @@ it('puts back missing and damaged objects, and waits again before it trusts them
     for (const [key, contents] of whole) expect(rig.store.objects.get(key)?.contents).toEqual(contents);
   }));
 
+it.each(['the scrub', 'a deposed leader'])('waits again for a chunk that %s has put back', (who) =>
+  withTier(who === 'the scrub' ? { sizes: { tierPollMs: 200, tierScrubMs: 200 } } : {}, async (rig) => {
+    await rig.topic();
+    await rig.produce(30);
+    await rig.untilUploaded();
+    await rig.cluster.run(1500);
+    const key = chunkKey(rig.tier(), rig.indexes()[0].chunks[0]);
+    rig.store.objects.delete(key);
+    if (who !== 'the scrub') await rig.configure(TRIMMED);
+    await rig.until('put back', () => rig.store.objects.has(key));
+    if (who === 'the scrub') await rig.configure(TRIMMED);
+    else rig.cluster.kill(rig.leaderNode());
+    await rig.cluster.run(800);
+    expect(Math.max(...starts(rig))).toBe(0);
+    await rig.untilTrimmed();
+  }),
+);
+
 it('survives a store that forgets whole uploads, also those that extended a trimmed range', () =>
   withTier(ONE, async (rig) => {
     await rig.topic(TRIMMED);

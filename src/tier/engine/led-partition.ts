@@ -76,6 +76,11 @@ export class LedPartition {
     return (await planRewrite(this.#shared.context, this.led, range)) !== null;
   }
 
+  /** The scrub is putting back a chunk from the disk. */
+  onRepair(): void {
+    this.#verifier.onRepair();
+  }
+
   enforceRetention(): void {
     const { partition, tier } = this.led;
     const wallNow = this.#wallNow();

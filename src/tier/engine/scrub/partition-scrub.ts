@@ -44,6 +44,8 @@ export const NO_FINDINGS: Findings = { damage: [], matched: new Set() };
 export interface Healer {
   /** Has the range uploaded again. */
   rewrite(range: TierRange, reason: string): void;
+  /** Called before and after a chunk is put back. It must not be trimmed until the store has had time to sync it. */
+  onRepair(): void;
   onHealed(): void;
 }
 
@@ -166,7 +168,10 @@ export class PartitionScrub {
     if (leading === null || from < localStart) return false;
     const sender = { topicId, tierId, partition, leaderTerm: leading.term };
     const request = { ...sender, index: indexNameOf(range), from, to, acceptsHoles: true };
-    return (await rpc.call(options.config.node, CHECK, request)).value?.kind === 'checked';
+    this.#healer.onRepair();
+    const { value } = await rpc.call(options.config.node, CHECK, request);
+    this.#healer.onRepair();
+    return value?.kind === 'checked';
   }
 
   #isNeeded(span: Span): boolean {

@@ -115,6 +115,7 @@ export class Scrub implements TierPart {
     const at = longNow(context.host.options.ports.clock);
     const healer: Healer = {
       rewrite: (range, reason) => this.#uploads.find(partition)?.rewrite(range, reason),
+      onRepair: () => this.#uploads.find(partition)?.onRepair(),
       onHealed: () => void (this.#healed += 1),
     };
     const scrub = new PartitionScrub(context, partition, tier, this.#scrubbed.get(key) ?? NO_FINDINGS, healer);

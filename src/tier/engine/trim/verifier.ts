@@ -46,11 +46,24 @@ export class Verifier {
     this.#options = options;
     this.#attempts = new Attempts(options.context);
     this.#rotation = led.place.partition;
+    // An earlier leader may just have put an object back.
+    this.#repair = { end: Infinity, until: this.#now() + options.sizes.checkMs };
   }
 
   get #verifiedEnd(): number {
     const { starts, localStart } = this.#led.partition;
     return Math.max(starts.verifiedEnd, localStart);
+  }
+
+  /** Someone else puts back an object that is also on disk, so it must be read back again after the delay. */
+  onRepair(): void {
+    const { partition, place } = this.#led;
+    partition.starts.setVerified(place.tierId, Math.min(partition.starts.verifiedEnd, partition.localStart));
+    this.#postpone();
+  }
+
+  #postpone(): void {
+    this.#repair = { end: this.#repair?.end ?? 0, until: this.#now() + this.#options.sizes.checkMs };
   }
 
   /** Starts a check if the disks are to be trimmed to `goal`, which is at most the end of `settled`. */
@@ -81,7 +94,7 @@ export class Verifier {
   async #run(check: Check): Promise<void> {
     const reason = await this.#attempts.run(() => this.#inTurn(check));
     if (reason === null) return this.#options.onProgress();
-    this.#rotation += 1;
+    this.#postpone();
     const message = `cannot read back the upload from offset ${check.from}: ${reason}`;
     const next = 'the disks are not trimmed until that works; check that every node can read the store';
     if (this.#attempts.isFailing) this.#led.report('check', { kind: 'check-failed', message, next });
@@ -105,6 +118,9 @@ export class Verifier {
     let failure: string | null = null;
     for (const node of this.#followers(self)) {
       const result = await this.#ask(node, check, false);
+      // It may have put back some objects before it gave up.
+      if (result.kind !== 'checked' && result.kind !== 'unreadable') this.#postpone();
+      if (result.kind === 'failed') this.#rotation += 1;
       if (result.kind === 'failed') failure ??= `node ${node}: ${result.reason}`;
       else if (result.kind !== 'unreadable' && result.kind !== 'chunk-lost') return [node, result];
     }
