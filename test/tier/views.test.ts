@@ -114,3 +114,17 @@ it('shows what a silent leader knows as unknown, and damage in the store as degr
     delete tier.status;
   });
 });
+
+it.each([
+  [1 << 30, {}, 64 << 20],
+  [32 << 20, {}, 32 << 20],
+  [1 << 30, { 'segment.bytes': String(128 << 20) }, 128 << 20],
+])('describes the segment size in force: node %i, topic %j', (segmentBytes, configs, expected) =>
+  withTier({ nodes: 1, segmentBytes, settings: [`log.segment.bytes=${segmentBytes}`] }, async (rig) => {
+    await rig.topic(configs);
+    await rig.produce(1);
+    const asked = rig.stage.admin.describeConfigs({ kind: 'topic', name: 't' }, { keys: ['segment.bytes'] });
+    const [described] = await rig.stage.wait(asked);
+    expect([Number(described.value), rig.leader().settings.log.segmentBytesMax]).toEqual([expected, expected]);
+  }),
+);

@@ -14,6 +14,7 @@ import { HOLDING_BYTES_MAX, isHoldingTopic } from './forwarding-topics.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { defaultMinInsyncReplicas, replicationFactorOf } from './reassignment.ts';
+import { TIERED_SEGMENT_BYTES, wantsTiering } from './tier-config.ts';
 
 /** Where a value comes from; Kafka's DescribeConfigs sources. */
 export type ConfigSource = 'topic' | 'broker' | 'cluster' | 'node' | 'default' | 'group';
@@ -134,7 +135,10 @@ export function describeTopicConfigs(
     if (clusterKey !== null && cluster !== undefined)
       synonyms.push({ key: clusterKey, value: cluster, source: 'cluster' });
     const worked = key === 'min.insync.replicas' ? String(defaultMinInsyncReplicas(replicas)) : null;
-    synonyms.push(...unsetSynonyms(clusterKey ?? key, definition.default ?? worked, values));
+    const unset = unsetSynonyms(clusterKey ?? key, definition.default ?? worked, values);
+    if (key === 'segment.bytes' && wantsTiering(topic) && Number(unset[0]?.value) > TIERED_SEGMENT_BYTES)
+      synonyms.push({ key, value: String(TIERED_SEGMENT_BYTES), source: 'default' });
+    synonyms.push(...unset);
     return described(definition, synonyms);
   });
 }
