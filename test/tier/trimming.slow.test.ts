@@ -195,6 +195,28 @@ it("trims early when a follower's disk is 80% full", () =>
     expect(starts(rig)).toEqual([18, 18, 18]);
   }));
 
+it.each([
+  ['leader', 0],
+  ['follower', 1],
+])('frees the active segment on the nearly full disk of a %s while writes go on', (_, distance) =>
+  withTier({ segmentBytes: 1 << 26, settings: ['disk.free.min.bytes=0'] }, async (rig) => {
+    await rig.topic();
+    const producer = new Producer(clientOf(rig.stage));
+    const send = (bytes: number) =>
+      rig.stage.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.alloc(bytes) }));
+    await send(1_000_000);
+    const node = ((rig.leaderNode() - 1 + distance) % 3) + 1;
+    const { disk } = rig.cluster.machine(node);
+    for (let sent = 0; sent < 100; sent += 1) {
+      if (sent === 1) disk.capacityBytes = Math.floor(disk.usedBytes() / 0.87);
+      await send(10);
+      await rig.cluster.run(50);
+    }
+    expect(rig.cluster.replica(node, 't', 0)?.replica.log.sizeBytes).toBeLessThan(100_000);
+    expect(await rig.read()).toHaveLength(101);
+  }),
+);
+
 it.each([1, 3])('%i nodes whose disks filled while the store was down free them when it returns', (nodes) =>
   withTier(
     {

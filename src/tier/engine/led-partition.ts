@@ -56,12 +56,13 @@ export class LedPartition {
     const { partition, tier } = this.led;
     if (tier.tieredEnd !== this.#lastUpload.end) this.#lastUpload = { end: tier.tieredEnd, at: this.#wallNow() };
     partition.starts.trimLocal(tier.logStart);
-    const wanted = localRetentionTarget(partition, this.#wallNow(), this.#shared.disks.of(this.#record().replicas));
+    const pressure = this.#shared.disks.of(this.#record().replicas);
+    const wanted = localRetentionTarget(partition, this.#wallNow(), pressure);
     // What has expired altogether needs no upload and no check.
     if (wanted > partition.localStart) this.enforceRetention();
     if (this.#commitLogStart()) return;
     if (mayUpload(partition)) this.#uploader.advance(wanted);
-    if (!this.#uploader.isRewriting) this.#trim(wanted);
+    if (!this.#uploader.isRewriting) this.#trim(wanted, pressure);
   }
 
   /** The store has lost an object of a range that the disks still hold, at least in part. They keep it from now on. */
@@ -144,12 +145,12 @@ export class LedPartition {
     if ((await this.#commits.run(() => led.commit(command))) === null) this.advance();
   }
 
-  #trim(wanted: number): void {
+  #trim(wanted: number, pressure: number): void {
     const { partition, tier } = this.led;
-    // A trim inside a segment frees nothing, but it can pass a hole.
+    // A trim inside a segment frees nothing, but it can pass a hole, or a segment that a full follower has closed early.
     const upTo = (limit: number): number =>
-      limit >= wanted
-        ? wanted
+      limit >= wanted || pressure >= Pressure.CRITICAL
+        ? Math.min(limit, wanted)
         : Math.max(segmentEndBelow(partition, limit), Math.min(limit, partition.starts.wantedLocal));
     partition.starts.trimLocal(upTo(partition.starts.verifiedEnd));
     const settled = this.#shared.settled.of(tier);

@@ -12,6 +12,7 @@ import { LedPartition } from './led-partition.ts';
 import type { Shared } from './led-partition.ts';
 import { tierSizes } from './sizes.ts';
 import { DiskPressures } from './trim/disk-pressure.ts';
+import { EarlyRolls } from './trim/early-rolls.ts';
 import { serveChecks } from './trim/read-back.ts';
 import { SettledTiers } from './trim/settled-tiers.ts';
 import { Uploads } from './upload/uploads.ts';
@@ -25,6 +26,7 @@ export class LedPartitions implements TierPart, TierMaintenance<Partition> {
   /** Those that are to advance before the next tick. */
   readonly #woken = new Set<Partition>();
   readonly #ticks: Periodic;
+  readonly #rolls: EarlyRolls;
   // oxlint-disable-next-line no-restricted-globals -- only `close` aborts it
   readonly #closing = new AbortController();
   #image: MetadataImage | null = null;
@@ -39,6 +41,7 @@ export class LedPartitions implements TierPart, TierMaintenance<Partition> {
       settled: new SettledTiers(sizes.checkMs),
       disks: new DiskPressures(context.host),
     };
+    this.#rolls = new EarlyRolls(context.host, sizes, this.#shared.disks);
     this.#ticks = new Periodic(options.ports.clock, sizes.tickMs, () => this.#tick());
     serveChecks(context, sizes, this.#closing.signal);
     hosting.tierHooks.maintenance = this;
@@ -105,8 +108,9 @@ export class LedPartitions implements TierPart, TierMaintenance<Partition> {
     for (const [partition, { led }] of this.#led) if (!led.isCurrent) this.#of(partition);
     if (context.host.image().tiers.partitions.size === 0) return this.#ticks.pause();
     for (const partition of hosting.all()) {
-      if (partition.tier === null || partition.leading === null) continue;
-      this.#of(partition)?.advance();
+      if (partition.tier === null) continue;
+      this.#rolls.advance(partition);
+      if (partition.leading !== null) this.#of(partition)?.advance();
       yield;
     }
     disks.poll();
