@@ -1,3 +1,4 @@
+/** A tiered partition after an unclean election, the loss of its disks, or a move. */
 import { expect, it } from 'vitest';
 import { millis } from '../../../raft/index.ts';
 import { Producer } from '../../../src/client/index.ts';

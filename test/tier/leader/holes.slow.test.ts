@@ -1,3 +1,4 @@
+/** Damage that every replica of a tiered partition has. */
 import { expect, it } from 'vitest';
 import { segments } from '../../rigs/damage.ts';
 import { valueAt, withTier } from '../../rigs/tier-rig.ts';

@@ -1,3 +1,4 @@
+/** The cases of a new leader's comparison and of gaps that are hard to reach in a cluster. */
 import { expect, it } from 'vitest';
 import { GapPlanner } from '../../../src/partition/recovery/gap-planner.ts';
 import { leaderStep } from '../../../src/partition/tier/tiered-end.ts';

@@ -123,7 +123,7 @@ export class TierAdoption implements TierPart {
     const { localStart } = partition;
     return {
       kind: 'missing-offsets',
-      message: `offsets ${tier.tieredEnd} to ${localStart - 1} are neither on disk nor in the store, so their readers wait and uploads have stopped`,
+      message: `offsets ${tier.tieredEnd} to ${localStart - 1} are not on disk or in the store: readers wait, and uploads have stopped`,
       next: `put their objects back. If they were deleted on purpose or are lost, delete the records before offset ${localStart}`,
     };
   }
