@@ -6,6 +6,7 @@ import { present } from '../../raft/index.ts';
 import { encodeImage } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
+import { LIST_ENTRY_BYTES } from '../../storage/batch-list/list-entries.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import { STORED_DAYS } from './archive.ts';
 import { DEAD_ID_DAYS, LIVE_IDS } from './daily-jobs.ts';
@@ -24,7 +25,6 @@ const COST = {
   /** The one key of a compacted topic that stays, with its marker and the last batch of its segment. */
   compactedKey: 512,
   segmentIndexes: 96,
-  batchChecksum: 12,
   term: 16,
   replicaRecord: 1280,
   queueCheckpoint: 1024,
@@ -125,7 +125,7 @@ export class LiveContents {
     const batches = Math.min(bytes / BATCH_HEADER_SIZE, log.logEnd - log.logStart);
     this.#add({
       [kind]: bytes,
-      [logDirectory(topic.name)]: 1.01 * bytes + batches * COST.batchChecksum + segments * COST.segmentIndexes + terms,
+      [logDirectory(topic.name)]: 1.01 * bytes + batches * LIST_ENTRY_BYTES + segments * COST.segmentIndexes + terms,
       'data directory': 2 + 4 * segments,
       meta_store: COST.replicaRecord + terms,
       queue_index: settings.queue === undefined ? 0 : COST.queueCheckpoint,
