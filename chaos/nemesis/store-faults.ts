@@ -55,7 +55,8 @@ function calls(...faults: readonly CallFault['fault'][]): Fault {
 function spoil(context: FaultContext, how: ObjectDamage): void {
   const topic = tieredTopic(context);
   const every = 1 + context.random.below(3);
-  if (topic !== null) context.act({ kind: 'store-spoil', topic, how, milliseconds: unsyncedMs(context.cluster), every });
+  if (topic !== null)
+    context.act({ kind: 'store-spoil', topic, how, milliseconds: unsyncedMs(context.cluster), every });
 }
 
 function damageIndex(context: FaultContext): void {

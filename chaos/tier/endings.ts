@@ -44,7 +44,8 @@ function findLag({ cluster }: Stage, { tier, ledger: { id, name } }: RecordedLog
   // The newest segment with records stays, and so do as many as `local.retention.bytes` needs.
   const [oldest, ...others] = leader.replica.log.set.segments.filter(({ end }) => end > leader.localStart);
   const left = others.reduce((sum, { bytes }) => sum + bytes, 0);
-  const isDue = left > Number(configs?.get('local.retention.bytes') ?? (configs?.has('local.retention.ms') ? 0 : Infinity));
+  const isDue =
+    left > Number(configs?.get('local.retention.bytes') ?? (configs?.has('local.retention.ms') ? 0 : Infinity));
   return isDue ? ['T6', `the leader of ${name} keeps [${oldest?.base},${oldest?.end}) on its disk`] : null;
 }
 
@@ -95,7 +96,11 @@ export async function servesWithoutStore({ cluster }: Stage, checks: TierChecks,
   const others = checks.logs().filter(({ ledger: { id } }) => id.topic !== topic || id.index !== 0);
   const assignments = [
     { topic, partition: 0, from: { offset: await cluster.wait(send()) } },
-    ...others.map(({ ledger: { id }, start, tier }) => ({ topic: id.topic, partition: id.index, from: { offset: Math.max(start, tier.tieredEnd - 1) } })),
+    ...others.map(({ ledger: { id }, start, tier }) => ({
+      topic: id.topic,
+      partition: id.index,
+      from: { offset: Math.max(start, tier.tieredEnd - 1) },
+    })),
   ];
   const consumer = new Consumer(client, { assignments, maxWaitMs: 50 });
   const roundTrip = async (): Promise<void> => {

@@ -17,10 +17,7 @@ export async function readsRecorded(client: KafkaClient, log: RecordedLog, invar
         const value = found.get(record.offset) ?? 'nothing';
         checked(invariant);
         if (value !== expected)
-          violated(
-            invariant,
-            `a read_${isolation} of ${name}@${record.offset} gives ${value}, not ${expected}`,
-          );
+          violated(invariant, `a read_${isolation} of ${name}@${record.offset} gives ${value}, not ${expected}`);
       }
   }
 }

@@ -71,7 +71,8 @@ export class RecordedLog {
       const index = this.#history.index(tier, range);
       if (index.start > range.base || index.end !== range.end)
         this.#violated(`has the range [${range.base},${range.end}) with an index of [${index.start},${index.end})`);
-      if (index.logStart > tier.logStart) this.#violated(`has an index with the uncommitted log start ${index.logStart}`);
+      if (index.logStart > tier.logStart)
+        this.#violated(`has an index with the uncommitted log start ${index.logStart}`);
       for (const chunk of index.chunks) if (chunk.end > tier.logStart) this.#judgeChunk(chunk, index);
     }
     this.#judgeMetadata();
@@ -93,7 +94,8 @@ export class RecordedLog {
     for (const batch of batchesOfChunk(this.ledger, contents)) {
       if (batch === null || batch.state === 'appended') this.#violated(`has a batch at ${end} that was not committed`);
       // A range that is uploaded again leaves out what the log start has passed.
-      if (batch.base > Math.max(end, index.logStart) || batch.end <= end) this.#violated(`continues at ${batch.base} instead of ${end}`);
+      if (batch.base > Math.max(end, index.logStart) || batch.end <= end)
+        this.#violated(`continues at ${batch.base} instead of ${end}`);
       end = batch.end;
       const { outcome } = this.#add(batch);
       const isAborted = index.aborted.some(

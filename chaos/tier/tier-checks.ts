@@ -190,7 +190,6 @@ export class TierChecks {
     const pending = node === 0 ? undefined : this.history.store.pending.get(this.#stage.cluster.host(node));
     if (pending === undefined || pending.calls === 0) return;
     checked('T6');
-    if (pending.calls > PENDING_MAX)
-      violated('T6', `node ${node} has ${pending.calls} calls waiting for the store`);
+    if (pending.calls > PENDING_MAX) violated('T6', `node ${node} has ${pending.calls} calls waiting for the store`);
   }
 }
