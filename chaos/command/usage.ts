@@ -65,8 +65,8 @@ const COMMANDS: Readonly<Record<string, string>> = {
   mutants: `flotilla chaos mutants [ID …]  plant known bugs in a copy of the code and check that they are caught
   --shrink  find a short schedule that exposes each bug, and write it to fail-ID.json; up to two minutes per bug
   --out DIR  directory for these files (default .)
-  --suite NAME  what must catch the bugs: cluster (chaos seeds; default), or in a checkout raft, storage, model, memory, rescue, tier or explore;
-    for those, ID may be part of a bug's description or file name
+  --suite NAME  what must catch the bugs: cluster (chaos seeds; default), or in a checkout raft, storage, model, memory, rescue,
+    tier or explore; for those, ID may be part of a bug's description or file name
   --sample N  plant a random sample of N bugs
   --sample-seed TEXT  determines the sample (default 1)
   --seeds N  maximum seeds per bug (default 1000)
