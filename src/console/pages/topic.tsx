@@ -121,7 +121,12 @@ function Figures({ topic }: { topic: Api<'TopicSummary'> }): VNode {
   return (
     <div class="stats">
       <FigureStat label="Offsets" of={figure(topic, 'records')} note="records and internal markers" />
-      <FigureStat label={topic.tier === null ? 'Size' : 'Size on disk'} of={figure(topic, 'bytes')} format={bytes} note="without replicas" />
+      <FigureStat
+        label={topic.tier === null ? 'Size' : 'Size on disk'}
+        of={figure(topic, 'bytes')}
+        format={bytes}
+        note="without replicas"
+      />
       {topic.tier !== null && <TierFigures tier={topic.tier} />}
       <Stat
         label="Partitions"

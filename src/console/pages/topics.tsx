@@ -57,7 +57,8 @@ const COLUMNS: readonly Column<Topic>[] = [
     cell: (row) => (
       <div class="wrap">
         <QueueLink to="topics" of={row} /> {row.internal && <Badge>internal</Badge>}{' '}
-        {row.queueMode !== 'none' && <Badge tone="info">{row.queueMode}</Badge>} <ReadOnly topic={row} /> <TierBadge tier={row.tier} />
+        {row.queueMode !== 'none' && <Badge tone="info">{row.queueMode}</Badge>} <ReadOnly topic={row} />{' '}
+        <TierBadge tier={row.tier} />
       </div>
     ),
   },

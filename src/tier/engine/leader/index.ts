@@ -105,8 +105,7 @@ export class TierAdoption implements TierPart {
     if (answer.kind === 'refused') return answer.refusal.message;
     const tieredEnd = adoption.ranges.at(-1)?.end ?? null;
     const fields = { topic: partition.id.topic, partition: tier.partition, from: tier.tieredEnd, tieredEnd };
-    if (tieredEnd !== null)
-      host.options.ports.log.log('warn', 'recorded uploads that the metadata lacked', fields);
+    if (tieredEnd !== null) host.options.ports.log.log('warn', 'recorded uploads that the metadata lacked', fields);
     await host.untilApplied(({ end }) => end >= answer.value.end, COMMAND_MS);
     return null;
   }
