@@ -25,6 +25,8 @@ export interface GetCall extends StoreCall {
 export interface PutCall extends StoreCall {
   /** The SHA-256 of the bytes, if the caller has it. It saves computing it again. */
   readonly sha256?: Uint8Array | undefined;
+  /** A directory refuses the object unless its file system keeps so many bytes free. */
+  readonly leavesBytes?: number | undefined;
 }
 
 export interface DeleteCall extends StoreCall {

@@ -62,5 +62,7 @@ function guardedStore(host: TierHost): GuardedStore {
     ports: config.store === undefined ? { ...ports, objectStore: noStore } : ports,
     settings: config.store ?? { location: 'the store', s3: {} },
     storeId: () => host.image().tiers.storeId,
+    // Records stop at the whole reserve, and their upload may then be what frees a disk.
+    reserveBytes: config.limits.freeBytesMin / 2,
   });
 }

@@ -43,6 +43,13 @@ it('never creates its root, and does not take a missing one for an empty one', a
   expect(existsSync(store.location)).toBe(false);
 });
 
+it('refuses an object that would leave too little space', async () => {
+  const store = storeWith([]);
+  await store.put('a/b', Buffer.alloc(1), { leavesBytes: 1 });
+  await expect(store.put('a/c', Buffer.alloc(1), { leavesBytes: 2 ** 60 })).rejects.toThrow(/only \d+ bytes are free/);
+  expect(await pagesOf(store, 'a')).toEqual([['a/b']]);
+});
+
 it('tells a missing object from one that is too large', async () => {
   const store = storeWith(['a/b']);
   await expect(store.get('a/c', { bytesMax: 3 })).rejects.toMatchObject({ kind: 'missing' });

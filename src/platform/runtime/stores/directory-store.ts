@@ -5,7 +5,7 @@
  * A call therefore keeps its turn until its work really ends, even after it has failed at its deadline.
  */
 import { randomBytes } from 'node:crypto';
-import { open, readdir, rm, rmdir, stat } from 'node:fs/promises';
+import { open, readdir, rm, rmdir, stat, statfs } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { isStoreError, Lane, StoreError, TEMPORARY_FOLDER } from '../../ports/index.ts';
@@ -62,6 +62,7 @@ export class DirectoryStore implements ObjectStore {
   put(key: string, bytes: Buffer, call: PutCall = {}): Promise<void> {
     return this.#call(`write ${key}`, call, bytes.length, (signal) =>
       inTurn(this.#writes, signal, async () => {
+        if (call.leavesBytes !== undefined) await this.#requireSpace(key, bytes.length + call.leavesBytes);
         await this.#write(key, bytes).catch((error: NodeJS.ErrnoException) => {
           if (error.code !== 'ENOENT') throw error;
           // Another process has removed a folder that was empty.
@@ -112,6 +113,13 @@ export class DirectoryStore implements ObjectStore {
     } finally {
       await file.close();
     }
+  }
+
+  async #requireSpace(key: string, bytes: number): Promise<void> {
+    const { blocks, bavail, bsize } = await statfs(this.location);
+    // Some network file systems report no size.
+    if (blocks === 0 || bavail * bsize >= bytes) return;
+    throw this.#failure('failed', `write ${key}`, `only ${bavail * bsize} bytes are free`, 'free some space there');
   }
 
   async #write(key: string, bytes: Buffer): Promise<void> {

@@ -20,6 +20,8 @@ export interface GuardedStoreOptions {
   readonly settings: StoreSettings;
   /** From the current metadata. */
   readonly storeId: () => string | null;
+  /** What uploads leave free in a directory, which may share a file system with the node's data. */
+  readonly reserveBytes?: number;
 }
 
 type Request<T> = (store: ObjectStore, signal: AbortSignal) => Promise<T>;
@@ -50,7 +52,7 @@ export class GuardedStore {
     const backoff = (): Backoff => new Backoff(ports);
     this.#backoffs = { get: backoff(), put: backoff(), list: backoff(), delete: backoff() };
     this.reads = this.#through(new Lane(16));
-    this.uploads = this.#through(new Lane(8));
+    this.uploads = this.#through(new Lane(8), options.reserveBytes);
     this.checks = this.#through(new Lane(8));
     this.background = this.#through(new Lane(4));
   }
@@ -82,12 +84,12 @@ export class GuardedStore {
     await this.#confirm(await this.open(), signal);
   }
 
-  #through(lane: Lane): ObjectStore {
+  #through(lane: Lane, leavesBytes?: number): ObjectStore {
     return {
       location: this.#options.settings.location,
       get: (key, call) => this.#call(lane, 'get', call, (store, signal) => store.get(key, { ...call, signal })),
       put: (key, bytes, call = {}) =>
-        this.#call(lane, 'put', call, (store, signal) => store.put(key, bytes, { ...call, signal })),
+        this.#call(lane, 'put', call, (store, signal) => store.put(key, bytes, { ...call, signal, leavesBytes })),
       list: (folder, call = {}) =>
         this.#call(lane, 'list', call, (store, signal) => store.list(folder, { ...call, signal })),
       delete: (key, call = {}) =>
