@@ -24,7 +24,7 @@ import type { RunParts } from './run.ts';
 const SEEDS = 24;
 /** Of each other profile. Those of the embedded log are short, and those of `growth` long. */
 const PROFILE_SEEDS = 2;
-const OWN_SEEDS: Readonly<Record<string, number>> = { log: 8, growth: 1, tiered: 3 };
+const OWN_SEEDS: Readonly<Record<string, number>> = { log: 8, growth: 1 };
 /** A seed of `year` takes as long as dozens of others. */
 const OTHER_PROFILES = [...PROFILE_NAMES, ...Object.keys(OWN_PROFILES)].filter(
   (name) => name !== 'default' && name !== 'year',
