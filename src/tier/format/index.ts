@@ -3,7 +3,7 @@ export { CHUNK_BYTES_MAX, chunkBatches } from './chunk.ts';
 export type { ChunkBatch, TierChunk } from './chunk.ts';
 export { chunkKey, indexKeys, isDigest, offsetPrefix, parseKey, partitionPrefix, tierPrefix } from './keys.ts';
 export type { ObjectName, TierKey, TierPlace } from './keys.ts';
-export { digestOf, loadChunk, loadIndex, loadIndexCopy } from './load.ts';
+export { digestOf, loadBothCopies, loadChunk, loadIndex, loadIndexCopy } from './load.ts';
 export type { BadObject, IndexName, LoadedIndex, LoadedObject, ObjectSource } from './load.ts';
 export {
   CLOCK_KEY,

@@ -45,6 +45,19 @@ export async function loadIndex(source: ObjectSource, place: TierPlace, name: In
   return second.kind === 'missing' ? first : second;
 }
 
+/** A good one comes first. */
+export async function loadBothCopies(
+  source: ObjectSource,
+  place: TierPlace,
+  name: IndexName,
+): Promise<readonly [LoadedIndex, LoadedIndex]> {
+  const [first, second] = await Promise.all([
+    loadIndexCopy(source, place, name, 0),
+    loadIndexCopy(source, place, name, 1),
+  ]);
+  return first.kind === 'loaded' ? [first, second] : [second, first];
+}
+
 export async function loadIndexCopy(
   source: ObjectSource,
   place: TierPlace,

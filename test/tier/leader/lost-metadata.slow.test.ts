@@ -110,6 +110,19 @@ it('an upload that a later term contradicts is ignored', async () => {
   expect(await rig.read()).toEqual(rig.expected(0, 12));
 });
 
+it.each([0, 1])('an index whose copy %i was never written gets it before it is recorded', async (copy) => {
+  const { disaster, rig, strike } = await withStaleVoter({ ...TIERED, 'local.retention.bytes': '-2' });
+  await rig.produce(5);
+  await rig.untilUploaded(15);
+  const { end, indexDigest: digest } = rig.tier().ranges.at(-1);
+  const key = indexKeys(rig.tier(), { end, digest })[copy];
+  await strike();
+  rig.store.objects.delete(key);
+  await disaster.start(1, 4);
+  await rig.until('the range is recorded', () => rig.tier()?.tieredEnd === 15);
+  expect(rig.store.objects.has(key)).toBe(true);
+});
+
 it('later ranges are kept if both copies of a lost index are gone, and readers wait at its records', async () => {
   const { disaster, cluster, rig, strike } = await withStaleVoter();
   await fillAndTrim(rig);

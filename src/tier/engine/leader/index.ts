@@ -25,6 +25,11 @@ interface Task {
   readonly leaderTerm: number;
 }
 
+function storeFailure(error: unknown): string {
+  if (isStoreError(error)) return describeStoreError(error);
+  throw error;
+}
+
 export class TierAdoption implements TierPart {
   readonly #context: TierContext;
   readonly #checks: Periodic;
@@ -90,13 +95,15 @@ export class TierAdoption implements TierPart {
   /** Resolves to what kept it from finishing, or null. */
   async #adopt(partition: Partition, { tier, leaderTerm }: Task, uploads: ListedUploads): Promise<string | null> {
     const { host } = this.#context;
-    const found = await uploads.above(tier.tieredEnd).catch((error: unknown) => {
-      if (isStoreError(error)) return describeStoreError(error);
-      throw error;
-    });
+    const found = await uploads.above(tier.tieredEnd).catch(storeFailure);
     if (typeof found === 'string') return found;
     const adoption = chooseChain(found, tier, partition.replica.core);
     if (adoption.ranges.length === 0 && !tier.needsListing) return null;
+    // A copy of the cluster with read-only credentials must still serve.
+    const unwritten = await uploads
+      .writeMissingCopies(adoption.ranges)
+      .catch((error: unknown) => (isStoreError(error, 'denied') ? undefined : storeFailure(error)));
+    if (unwritten !== undefined) return unwritten;
     const { topicId, tierId } = tier;
     const command = { kind: 'adopt-tier-ranges', topicId, partition: tier.partition, tierId, leaderTerm } as const;
     const outcome = await host.client.ask({ ...command, ...adoption }, COMMAND_MS, 'repeatable');

@@ -3,8 +3,10 @@ import { forEachConcurrently } from '../../../../storage/index.ts';
 import type { TierRange } from '../../../cluster/metadata/index.ts';
 import { listPages } from '../../../platform/ports/index.ts';
 import type { ObjectStore } from '../../../platform/ports/index.ts';
-import { loadIndex, offsetPrefix, parseKey, partitionPrefix, rangeBytes } from '../../format/index.ts';
+import { loadBothCopies, loadIndex, offsetPrefix, parseKey, partitionPrefix, rangeBytes } from '../../format/index.ts';
 import type { ObjectName, ObjectSource, RangeIndex, TierPlace } from '../../format/index.ts';
+import { putObject } from '../put.ts';
+import { indexNameOf } from '../upload/rewrite.ts';
 
 const DOWNLOADS_MAX = 4;
 
@@ -37,6 +39,15 @@ export class ListedUploads {
       names = names.flatMap(({ digest }) => this.#loaded.get(digest)?.previous ?? []).filter(isNew);
     }
     return [...tried].flatMap((digest) => this.#loaded.get(digest) ?? []);
+  }
+
+  /** An uploader may have stopped between the two copies of an index. Rejects with `StoreError`. */
+  async writeMissingCopies(ranges: readonly TierRange[]): Promise<void> {
+    await forEachConcurrently(ranges, DOWNLOADS_MAX, async (range) => {
+      const [good, other] = await loadBothCopies(this.#source, this.#place, indexNameOf(range));
+      if (good.kind === 'loaded' && other.kind !== 'loaded')
+        await putObject(this.#source.store, { key: other.key, digest: range.indexDigest, contents: good.contents });
+    });
   }
 
   async #list(tieredEnd: number): Promise<readonly ObjectName[]> {

@@ -6,7 +6,7 @@ import { isName, isWhole, Scheduler } from '../../../../storage/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { Lane } from '../../../platform/ports/index.ts';
 import { defineMethod, hasFields } from '../../../replication/rpc/index.ts';
-import { chunkKey, digestOf, isDigest, loadChunk, loadIndexCopy } from '../../format/index.ts';
+import { chunkKey, digestOf, isDigest, loadBothCopies, loadChunk } from '../../format/index.ts';
 import type { BadObject, IndexName, ObjectSource, RangeIndex, TierChunk, TierPlace } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
 import { Interrupted, isLogError, reasonOf } from '../leadership.ts';
@@ -111,10 +111,7 @@ class ReadBack {
 
   async #checkIndex(): Promise<RangeIndex> {
     const request = this.#request;
-    const load = (copy: 0 | 1): ReturnType<typeof loadIndexCopy> =>
-      loadIndexCopy(this.#source, request, request.index, copy);
-    const [first, second] = await Promise.all([load(0), load(1)]);
-    const [good, other] = first.kind === 'loaded' ? [first, second] : [second, first];
+    const [good, other] = await loadBothCopies(this.#source, request, request.index);
     if (good.kind !== 'loaded') throw new Verdict('index-lost', `${good.reason}, and so is its other copy`);
     if (other.kind !== 'loaded') await this.#putBack(other, { digest: request.index.digest, contents: good.contents });
     return good.index;
