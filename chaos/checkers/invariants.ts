@@ -339,15 +339,13 @@ export class Invariants {
     return log.logEnd < (this.#committed.of(group)?.end ?? 0);
   }
 
-  /** As far as the replica's node knows. The metadata then has the log start, and T1 checks the trim. */
-  #isTiered({ topicId, index }: PartitionId, { core }: Replica): boolean {
-    const image = this.#cluster.node(core.config.self.node)?.node.image();
-    return image !== undefined && partitionTier(image, topicId, index) !== null;
-  }
-
   #listenToLog(id: PartitionId, replica: Replica, seen: Seen): void {
     const { log, group } = replica;
     const persist = log.persist.bind(log);
+    // A node that is killed in the middle of an event finishes it, but the cluster no longer knows that node.
+    const node = this.#cluster.node(replica.core.config.self.node)?.node;
+    // The metadata then has the log start, and T1 checks the trim.
+    const isTiered = (): boolean => node !== undefined && partitionTier(node.image(), id.topicId, id.index) !== null;
     log.persist = (change, done) => {
       if (this.#restartsCopy(replica, seen, change.truncateTo)) seen.highWatermark = log.logStart;
       // The same step may write it again, so that nothing is seen of it afterwards; a crash in between would show it.
@@ -356,7 +354,7 @@ export class Invariants {
           'R8',
           `a replica of ${seen.name} was truncated to ${change.truncateTo}, below the committed offset ${seen.highWatermark}`,
         );
-      if (change.logStart !== null && replica.leads && !this.#isTiered(id, replica))
+      if (change.logStart !== null && replica.leads && !isTiered())
         this.onLogStart?.(id, change.logStart, bytesFrom(log, change.logStart));
       let end = change.reset?.end ?? Math.min(log.logEnd, change.truncateTo ?? log.logEnd);
       for (const { position, bytes } of change.append) {
