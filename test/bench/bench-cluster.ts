@@ -54,8 +54,8 @@ export function connectClient(
   });
 }
 
-export async function startBenchCluster(flush: string): Promise<BenchCluster> {
-  const cluster = await startCluster({ faults: false, settings: { flush } });
+export async function startBenchCluster(flush: string, nodes = 3): Promise<BenchCluster> {
+  const cluster = await startCluster({ nodes, faults: false, settings: { flush } });
   const clients: KafkaClient[] = [];
   return {
     cluster,

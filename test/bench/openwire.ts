@@ -1,6 +1,6 @@
 /**
- * `npm run task -- openwire:speed [MODE ...] [--seconds N] [--rounds N] [--alone] [--cpu-prof DIRECTORY]`: persistent 1 KiB messages a
- * second through one queue with 16 JMS producers and 16 consumers, on three nodes and, unless `--alone`, on one ActiveMQ.
+ * `npm run task -- openwire:speed [MODE ...] [--seconds N] [--rounds N] [--nodes N] [--alone] [--cpu-prof DIRECTORY]`: persistent 1 KiB messages a
+ * second through one queue with 16 JMS producers and 16 consumers, on three nodes or `--nodes` and, unless `--alone`, on one ActiveMQ.
  *
  * Modes: `plain`; `transacted`, which commits each send and each receive; and on request `relay`, whose consumers also send in their
  * transactions. Each server warms up until its rate stops rising, and then they take turns.
@@ -18,20 +18,18 @@ import { Processes } from './log/speed.ts';
 import { warmUntilLevel } from './warm-up.ts';
 
 const MODES = ['plain', 'transacted', 'relay'];
-const NODES = [1, 2, 3];
 const WARM_UP = { windowSeconds: 10, levelWindows: 5 };
 
-async function startFlotilla(profiles: string | undefined): Promise<JmsServer> {
+async function startFlotilla(nodes: number, profiles: string | undefined): Promise<JmsServer> {
+  const ids = Array.from({ length: nodes }, (_, index) => index + 1);
   const cluster = await manualCluster();
-  const settings = { voters: cluster.voters(NODES), protocols: 'openwire', flush: 'always' };
+  const settings = { voters: cluster.voters(ids), protocols: 'openwire', flush: 'always' };
   // Node's own flags go before the program.
   const profiled = { program: '--cpu-prof', args: [`--cpu-prof-dir=${profiles}`, flotillaProgram(), 'node'] };
-  await Promise.all(
-    NODES.map((id) => cluster.start(id, { settings, ...(profiles !== undefined && profiled) }).ready()),
-  );
+  await Promise.all(ids.map((id) => cluster.start(id, { settings, ...(profiles !== undefined && profiled) }).ready()));
   return {
     name: 'Flotilla',
-    addresses: NODES.map((id) => cluster.address(id, 'openwire')),
+    addresses: ids.map((id) => cluster.address(id, 'openwire')),
     stop: () => cluster.stopNodes('SIGUSR2').then(() => cluster.stop()),
   };
 }
@@ -41,13 +39,14 @@ const { values, positionals } = parseArgs({
   options: {
     seconds: { type: 'string', default: '4' },
     rounds: { type: 'string', default: '3' },
+    nodes: { type: 'string', default: '3' },
     alone: { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
   },
 });
-const [seconds, rounds] = [Number(values.seconds), Number(values.rounds)];
-if (!(seconds > 0 && rounds >= 1 && positionals.every((mode) => MODES.includes(mode))))
-  throw new Error(`--seconds and --rounds must be positive, and the modes are ${MODES.join(', ')}`);
+const [seconds, rounds, nodes] = [Number(values.seconds), Number(values.rounds), Number(values.nodes)];
+if (!(seconds > 0 && rounds >= 1 && nodes >= 1 && positionals.every((mode) => MODES.includes(mode))))
+  throw new Error(`--seconds, --rounds and --nodes must be positive, and the modes are ${MODES.join(', ')}`);
 
 const [java = '', ...args] = javaProgram('jms/SpeedDriver.java');
 const processes = new Processes();
@@ -63,7 +62,7 @@ async function rateOf(mode: string, duration: number, addresses: readonly string
 
 const servers: JmsServer[] = [];
 try {
-  servers.push(await startFlotilla(values['cpu-prof']));
+  servers.push(await startFlotilla(nodes, values['cpu-prof']));
   if (!values.alone) servers.push(await startActiveMq([]));
   for (const mode of positionals.length > 0 ? positionals : MODES.slice(0, 2)) {
     const results = servers.map((server) => ({ ...server, rates: [] as number[] }));

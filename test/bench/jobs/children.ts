@@ -15,7 +15,7 @@ export const TREE_SHAPES: readonly (TreeShape & { readonly name: string })[] = [
 ];
 const [RESUMES, CANCELLED] = [500, 10_000];
 
-const open = (client: Client, name: string): Promise<Queue> => client.queue(name, { replicationFactor: 3 });
+const open = (client: Client, name: string): Promise<Queue> => client.queue(name);
 const next = async (queue: Queue): Promise<QueueMessage> => present((await queue.receive({ wait: '10s' }))[0], 'a job');
 
 /** Each child returns 1, and each stage adds up the results. */

@@ -1,16 +1,16 @@
-/** Flotilla's side of the comparison: three nodes with `flush=always`, one partition with three replicas, and the default prefetch. */
+/** Flotilla's side of the comparison: nodes with `flush=always`, one partition with a replica on each, and the default prefetch. */
 import { connect } from '../../../src/client/connect.ts';
 import { startBenchCluster } from '../bench-cluster.ts';
 import { runTrees } from './children.ts';
 import type { Email, JobSystem } from './job-system.ts';
 
-export async function startFlotilla(): Promise<JobSystem> {
-  const bench = await startBenchCluster('always');
+export async function startFlotilla(nodes: 1 | 3): Promise<JobSystem> {
+  const bench = await startBenchCluster('always', nodes);
   const client = await connect(bench.cluster.bootstrap);
   return {
-    name: 'Flotilla',
+    name: nodes === 1 ? 'one node' : 'three nodes',
     async queue(name, keepsResults) {
-      const queue = await client.queue(name, { replicationFactor: 3, ...(keepsResults && { keepResults: '1h' }) });
+      const queue = await client.queue(name, { replicationFactor: nodes, ...(keepsResults && { keepResults: '1h' }) });
       return {
         send: (email) => queue.send(email),
         sendBulk: async (emails) =>

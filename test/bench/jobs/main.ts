@@ -1,5 +1,5 @@
 /**
- * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla and of BullMQ, without and with
+ * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla, on three nodes and on one, and of BullMQ, without and with
  * results. One process sends in bulks and runs one worker. A round lasts from the first send until the last job is recorded as finished.
  * Then it times single jobs from send to handler, one after the other and with pauses. Last, for Flotilla alone, it times 1,000 gets and
  * cancels at once, and pages of a list of `--backlog` jobs. `--children` compares child jobs with BullMQ's flows.
@@ -71,7 +71,7 @@ async function jobsPerSecond(queue: JobQueue, { jobs, concurrency }: Load, keeps
   return jobs / seconds;
 }
 
-/** `values` has the rounds of each system. */
+/** `values` has the rounds of each system. The last one is the peer. */
 function addMedians(
   systems: readonly JobSystem[],
   values: readonly number[][],
@@ -87,7 +87,8 @@ function addMedians(
       unit,
       `median of ${values[index]?.map(rounded).join(', ')}`,
     );
-  figures.add(`ratio${suffix}`, (medians[0] ?? Number.NaN) / (medians[1] ?? Number.NaN), 'x');
+  for (const [index, { name }] of systems.slice(0, -1).entries())
+    figures.add(`${name}${suffix}, ratio`, (medians[index] ?? Number.NaN) / (medians.at(-1) ?? Number.NaN), 'x');
 }
 
 /** The systems take turns, so that a change in the machine's speed affects both. The first round is a warm-up. */
@@ -176,7 +177,8 @@ async function main(): Promise<number> {
   const { latency = isAll, calls = isAll, pages = isAll, children = isAll, tenants = isAll } = values;
   const systems: JobSystem[] = [];
   try {
-    for (const start of latency || children ? [startFlotilla, startBullMq] : []) systems.push(await start());
+    const starts = [() => startFlotilla(3), () => startFlotilla(1), startBullMq];
+    for (const start of latency || children ? starts : []) systems.push(await start());
     for (const keepsResults of isAll ? [false, true] : [])
       await compare(systems, load, keepsResults, figuresOf(keepsResults ? 'with results' : 'no results'));
     for (const single of latency ? SINGLE_JOBS : [])

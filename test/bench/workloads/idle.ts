@@ -7,24 +7,27 @@ import type { Figures } from '../figure.ts';
 import { residentBytes, threadTotals } from '../node-processes.ts';
 import type { Workload } from './workload.ts';
 
-const IDLE_SECONDS = 10;
-
-export async function measureIdle(pids: readonly number[], figures: Figures, prefix: string): Promise<void> {
+export async function measureIdle(
+  pids: readonly number[],
+  figures: Figures,
+  prefix: string,
+  seconds: number,
+): Promise<void> {
   const before = threadTotals(pids);
-  await sleep(IDLE_SECONDS * 1000);
+  await sleep(seconds * 1000);
   const after = threadTotals(pids);
-  figures.add(`${prefix}CPU, all nodes`, ((after.cpu - before.cpu) / IDLE_SECONDS) * 100, '% of a core');
-  figures.add(`${prefix}wake-ups, all nodes`, (after.wakeUps - before.wakeUps) / IDLE_SECONDS, '/s');
+  figures.add(`${prefix}CPU, all nodes`, ((after.cpu - before.cpu) / seconds) * 100, '% of a core');
+  figures.add(`${prefix}wake-ups, all nodes`, (after.wakeUps - before.wakeUps) / seconds, '/s');
 }
 
 export const idle: Workload = {
   name: 'idle',
-  about: 'three idle nodes after a minute: RSS and CPU; and a cold CLI command',
+  about: 'three idle nodes after two minutes: RSS, and CPU for one minute; and a cold CLI command',
   run: async (flush, figures, { quick }) => {
     const bench = await startBenchCluster(flush);
     try {
-      await sleep(quick ? 5000 : 50_000);
-      await measureIdle(bench.pids(), figures, '');
+      await sleep(quick ? 5000 : 120_000);
+      await measureIdle(bench.pids(), figures, '', quick ? 10 : 60);
       for (const { id } of bench.cluster.nodes)
         figures.add(`RSS of node ${id}`, residentBytes(bench.cluster.pid(id)) / 2 ** 20, 'MiB');
       const times: number[] = [];

@@ -132,7 +132,9 @@ export const scale: Workload = {
       }
       await untilCheckpointed([...running.values()].flatMap((bench) => bench.pids()));
       await Promise.all(
-        [...running].map(([{ label }, bench]) => measureIdle(bench.pids(), figures, `${label}: idle `)),
+        [...running].map(([{ label }, bench]) =>
+          measureIdle(bench.pids(), figures, `${label}: idle `, quick ? 10 : 60),
+        ),
       );
       for (const [shape, bench] of running) {
         figures.add(`${shape.label}: RSS of the largest node`, largestResidentMiB(bench.cluster), 'MiB');
