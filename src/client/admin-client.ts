@@ -13,6 +13,7 @@ import type { KafkaClient } from './kafka-client.ts';
 import { partitionName } from './leader-requests.ts';
 import { listOffsets } from './log-offsets.ts';
 import type { OffsetPlace } from './log-offsets.ts';
+import { RESPONSE_MARGIN_MS, topicChanges } from './topic-changes.ts';
 
 export interface NewTopic {
   readonly name: string;
@@ -159,21 +160,14 @@ export class AdminClient {
   ): Promise<{ readonly topicId: string; readonly partitions: number; readonly replicationFactor: number }> {
     const assignments = (topic.assignments ?? []).map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
     const given = assignments.length > 0;
-    const answer = await this.#ask(API_TABLE.createTopics.schema, {
-      topics: [
-        {
-          name: topic.name,
-          numPartitions: given ? -1 : (topic.partitions ?? -1),
-          replicationFactor: given ? -1 : (topic.replicationFactor ?? -1),
-          assignments,
-          configs: Object.entries(topic.configs).map(([name, value]) => ({ name, value })),
-        },
-      ],
-      timeoutMs: this.#client.requestTimeoutMs,
+    const created = await topicChanges(this.#client).create.add({
+      name: topic.name,
+      numPartitions: given ? -1 : (topic.partitions ?? -1),
+      replicationFactor: given ? -1 : (topic.replicationFactor ?? -1),
+      assignments,
+      configs: Object.entries(topic.configs).map(([name, value]) => ({ name, value })),
       validateOnly: options.validateOnly ?? false,
     });
-    const [created] = answer.topics;
-    if (created === undefined) throw new ClientError('protocol', 'empty CreateTopics response');
     this.#refuseUnlessOk(created.errorCode, `create topic ${topic.name}`, created.errorMessage);
     return {
       topicId: created.topicId,
@@ -184,13 +178,8 @@ export class AdminClient {
 
   /** With `topicId`, a successor with the same name is not deleted: the code is UNKNOWN_TOPIC_ID. */
   async deleteTopic(name: string, topicId?: string): Promise<void> {
-    const answer = await this.#ask(API_TABLE.deleteTopics.schema, {
-      topics: [topicId === undefined ? { name, topicId: ZERO_UUID } : { name: null, topicId }],
-      topicNames: [name],
-      timeoutMs: this.#client.requestTimeoutMs,
-    });
-    for (const { errorCode, errorMessage } of answer.responses)
-      this.#refuseUnlessOk(errorCode, `delete topic ${name}`, errorMessage);
+    const { errorCode, errorMessage } = await topicChanges(this.#client).delete.add({ name, topicId });
+    this.#refuseUnlessOk(errorCode, `delete topic ${name}`, errorMessage);
   }
 
   /** `count`: of all partitions afterwards. */
@@ -373,6 +362,6 @@ export class AdminClient {
 
   /** For what names a time itself: the node answers when that is over, and then knows whether it was done. */
   #ask<Api extends ApiSchema>(api: Api, body: Encodable<Api['request']>): Promise<Decoded<Api['response']>> {
-    return this.#client.any(api, body, this.#client.requestTimeoutMs + 1000);
+    return this.#client.any(api, body, this.#client.requestTimeoutMs + RESPONSE_MARGIN_MS);
   }
 }

@@ -179,15 +179,20 @@ export class KafkaClient {
     for (const child of this.#forks) child.forget(topic);
   }
 
-  /** Asks a broker by id. Rejects with {@link ClientError}; never retries. */
+  /**
+   * Asks a broker by id. Rejects with {@link ClientError}; never retries.
+   *
+   * @param kind see {@link RequestLanes.use}
+   */
   async on<Api extends ApiSchema>(
     node: number,
     api: Api,
     body: Encodable<Api['request']>,
     timeoutMs = this.requestTimeoutMs,
+    kind?: string,
   ): Promise<Decoded<Api['response']>> {
     if (this.#lanes !== null)
-      return this.#lanes.use(node, async (lane) => (await this.link(node, lane)).request(api, body, timeoutMs));
+      return this.#lanes.use(node, async (lane) => (await this.link(node, lane)).request(api, body, timeoutMs), kind);
     const link = await this.link(node);
     return link.request(api, body, timeoutMs);
   }

@@ -17,8 +17,15 @@ export function queueOperation<Output>(
 ): Promise<Output> {
   const [{ schema }, { topic, group = '' }] = [API_TABLE.queueOperation, source];
   const request = { topic, group, operation, input: Buffer.from(JSON.stringify(input)) };
+  const kind = waitMs === 0 ? `${operation} ${sourceName(source)}` : undefined;
   const send = async (node: number): Promise<Output> => {
-    const { errorCode, errorMessage, output } = await kafka.on(node, schema, request, waitMs + kafka.requestTimeoutMs);
+    const { errorCode, errorMessage, output } = await kafka.on(
+      node,
+      schema,
+      request,
+      waitMs + kafka.requestTimeoutMs,
+      kind,
+    );
     refuseUnlessOk(
       errorCode,
       `${operation.replace(/(Step|Jobs|ByState)$/, '')} on ${sourceName(source)}`,

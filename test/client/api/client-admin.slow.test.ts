@@ -103,3 +103,40 @@ it('compresses runs of messages, keeps their order, and splits a batch that is t
   const atomic = client.atomically((tx) => tx.produce('t', 1, { compression: 'gzip' }));
   expect((await failure(atomic)).message).toContain('cannot compress');
 });
+
+it('creates and deletes concurrent topics in few requests, each with its own outcome', async () => {
+  const { client, run } = await startConsumerRig({ nodes: 3 });
+  const request = vi.spyOn(BrokerLink.prototype, 'request');
+  const sent = (name) => request.mock.calls.filter(([api]) => api.name === name).length;
+  const names = upTo(20).map((at) => `t${at}`);
+  const refused = client.createTopic('refused', { replicationFactor: 4 }).catch(({ code }) => code);
+  const created = await run(Promise.all([...names, 't0'].map((name) => client.createTopic(name))));
+  expect(created).toEqual([...names.map(() => true), false]);
+  expect(await run(refused)).toBe('INVALID_REPLICATION_FACTOR');
+  const deleted = await run(Promise.all([...names, 't0'].map((name) => client.deleteTopic(name))));
+  expect(deleted.slice(0, 20)).toEqual(names.map(() => true));
+  expect(await run(client.listTopics())).toEqual([]);
+  expect(sent('CreateTopics')).toBeLessThan(10);
+  expect(sent('DeleteTopics')).toBeLessThan(10);
+  request.mockRestore();
+});
+
+it('shares commits between more kicks than it has connections', async () => {
+  const { cluster, client, run } = await startConsumerRig({ nodes: 3 });
+  const queue = await run(client.queue('q'));
+  await run(queue.sendBulk(upTo(300).map((value) => ({ value, options: { delay: '1h' } }))));
+  const request = vi.spyOn(BrokerLink.prototype, 'request');
+  const most = { inFlight: 0 };
+  const kicks = Promise.all(upTo(200).map(() => queue.kick({ state: 'delayed', max: 1 })));
+  await cluster.until(() => {
+    most.inFlight = Math.max(
+      most.inFlight,
+      request.mock.settledResults.filter(({ type }) => type === 'incomplete').length,
+    );
+    return request.mock.calls.length >= 400;
+  });
+  expect(await run(kicks)).toEqual(upTo(200).map(() => 1));
+  expect(most.inFlight).toBeGreaterThan(100);
+  expect(await run(queue.counts())).toMatchObject({ ready: 200, delayed: 100 });
+  request.mockRestore();
+});

@@ -473,3 +473,26 @@ it('holds back only the runs of an order key whose partition is down or full, an
   await cluster.until(() => timesOf('keyed').length >= 26);
   expect(timesOf('keyed')).toEqual(steps(nextRunAt, timesOf('keyed').length));
 });
+
+it('commits concurrent changes together, in their order and within the limits', async () => {
+  const { cluster, simulation, queue, run } = await start({ nodes: 3 });
+  await run(queue.schedules());
+  const partition = simulation.replica(cluster.leader('q', 0), 'q', 0);
+  const names = steps(0, 100, 1).map((at) => `s${at}`);
+  const before = partition.logEnd;
+  await run(Promise.all(names.map((name) => queue.schedule(name, '@yearly', name))));
+  expect(await run(queue.schedules())).toHaveLength(100);
+  const existed = await run(Promise.all([...names, 's0'].map((name) => queue.unschedule(name))));
+  expect(existed).toEqual([...names.map(() => true), false]);
+  expect(partition.logEnd - before).toBeLessThan(40);
+  const large = (at) => String(at).padEnd(60_000);
+  await run(Promise.all(steps(0, 40, 1).map((at) => queue.schedule('same', '@yearly', large(at)))));
+  const others = await run(
+    Promise.allSettled(names.slice(0, 6).map((name) => queue.schedule(name, '@yearly', large(0)))),
+  );
+  expect(others.map(({ status }) => status === 'fulfilled')).toEqual([true, true, true, false, false, false]);
+  cluster.kill(cluster.leader('q', 0));
+  const listed = await run(queue.schedules());
+  expect(listed.map(({ name }) => name)).toEqual(['s0', 's1', 's2', 'same']);
+  expect(listed.at(-1).message.text()).toBe(large(39));
+});

@@ -14,7 +14,7 @@ import { sourceName } from '../../queue/queue-requests.ts';
 import type { QueueSource } from '../../queue/queue-requests.ts';
 import { receiveWithin } from '../../queue/queue-route.ts';
 import { Settler } from '../../queue/settler.ts';
-import { TurnBatches } from '../../queue/turn-batches.ts';
+import { TurnBatches } from '../../turn-batches.ts';
 import { handlerModule } from '../../threads/thread-pool.ts';
 import { checkOptions, durationWithin, flag, integer, invalid, milliseconds, oneOf, text } from '../arguments.ts';
 import { guarded } from '../background-task.ts';

@@ -2,7 +2,7 @@
 import { QUEUE_LIMITS } from '../../../kafka-wire/index.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import type { ReceiveRequest } from '../../queue/queue-requests.ts';
-import { TurnBatches } from '../../queue/turn-batches.ts';
+import { TurnBatches } from '../../turn-batches.ts';
 
 type Request = Omit<ReceiveRequest, 'consumerId'>;
 

@@ -24,6 +24,7 @@ import { intervalTimetable, nextRun } from './next-run.ts';
 import type { NextRun } from './next-run.ts';
 import { RunRelay } from './run-relay.ts';
 import type { RelayCall } from './run-relay.ts';
+import { ScheduleChanges } from './schedule-changes.ts';
 import type { QueueSchedules, ScheduleMemory } from './schedule-memory.ts';
 import { decodeSchedule, encodeSchedule } from './stored-schedule.ts';
 import type { StoredSchedule } from './stored-schedule.ts';
@@ -82,6 +83,9 @@ export class Scheduler {
   readonly #relay: RunRelay;
   readonly #onEnd: () => void;
   readonly #entries = new Map<string, Entry>();
+  /** Unlike the entries, these include the changes that are being committed. */
+  readonly #names = new Set<string>();
+  readonly #changes: ScheduleChanges;
   readonly #loaded: Promise<void>;
   #turns: Promise<unknown>;
   #timer: Timer | null = null;
@@ -98,6 +102,7 @@ export class Scheduler {
       call,
       onStalled: (partition, reason) => this.#onStalled(partition, reason),
     });
+    this.#changes = new ScheduleChanges(leader, (work) => this.#inTurn(work));
     this.#loaded = this.#load();
     this.#turns = this.#loaded.then(() => this.#arm());
     for (const resolved of this.#relay.resume()) void resolved.then(() => this.#inTurn(() => this.#round()));
@@ -109,7 +114,7 @@ export class Scheduler {
   }
 
   get held(): QueueSchedules {
-    const names = [...this.#entries.keys()];
+    const names = [...this.#names];
     return { topicId: this.leader.partition.id.topicId, names, storedBytes: this.#storedBytes(names) };
   }
 
@@ -148,10 +153,11 @@ export class Scheduler {
 
   /** A definition with the same timing keeps its place, so an application may set its schedules at every start. */
   set(definition: AuthoredDefinition, memory: ScheduleMemory): Promise<Result<ScheduleStatus>> {
-    return this.#inTurn(async () => {
+    return this.#changes.make<ScheduleStatus>(async () => {
       const { name } = definition;
       const now = this.#now();
-      const before = this.#entries.get(name)?.schedule;
+      const stored = this.leader.notes.get(SCHEDULE_NOTE + name);
+      const before = stored && decodeSchedule(name, stored);
       const abbreviation = before?.timeZone === definition.timeZone ? undefined : ambiguousZone(definition.timeZone);
       if (abbreviation?.isMisleading === true)
         return queueError(
@@ -168,17 +174,18 @@ export class Scheduler {
         this.#refuseSize(schedule, note) ?? (before === undefined ? memory.refuseNew(storedBytes(name, note)) : null);
       if (refusal !== null) return refusal;
       this.leader.putNote(SCHEDULE_NOTE + name, note);
-      if (!(await this.leader.commit())) return LEADERSHIP_LOST;
-      return ok(statusOf(this.#add(schedule, timetable), true));
+      this.#names.add(name);
+      return () => statusOf(this.#add(schedule, timetable), true);
     });
   }
 
   /** Resolves to whether it existed. The record is written either way, so that a deposed leader cannot answer. */
   delete(name: string): Promise<Result<boolean>> {
-    return this.#inTurn(async () => {
+    return this.#changes.make(() => {
       this.leader.putNote(SCHEDULE_NOTE + name, null);
       this.leader.putNote(LAST_RUN_NOTE + name, null);
-      return (await this.leader.commit()) ? ok(this.#entries.delete(name)) : LEADERSHIP_LOST;
+      this.#names.delete(name);
+      return () => this.#entries.delete(name);
     });
   }
 
@@ -215,6 +222,7 @@ export class Scheduler {
       if ((index + 1) % ROUND_RUNS_MAX === 0) await sleep(this.#ports.clock, 0);
       const schedule = decodeSchedule(key.slice(SCHEDULE_NOTE.length), note);
       const timetable = await this.#compile(schedule);
+      this.#names.add(schedule.name);
       if ('kind' in timetable) this.#block(this.#add(schedule, null), timetable.message);
       else this.#add(schedule, timetable);
     }
@@ -234,7 +242,7 @@ export class Scheduler {
     const [bytes, bytesMax] = [runBatch(schedule, this.#now(), this.#now()).length, bytesMaxOf(partition.settings)];
     if (bytes > bytesMax)
       return queueError('too-large', `a run of ${bytes} bytes exceeds max.message.bytes (${bytesMax}) of ${topic}`);
-    const others = [...this.#entries.keys()].filter((name) => name !== schedule.name);
+    const others = [...this.#names].filter((name) => name !== schedule.name);
     const total = this.#storedBytes(others) + storedBytes(schedule.name, note);
     const { schedules, totalBytes } = SCHEDULE_LIMITS;
     return others.length < schedules && total <= totalBytes

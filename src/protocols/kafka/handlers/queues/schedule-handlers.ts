@@ -26,16 +26,24 @@ function onWire(status: ScheduleStatus & { readonly author?: ScheduleAuthor }): 
 
 export function scheduleHandlers(broker: QueueBroker): readonly ApiHandler[] {
   return [
-    apiHandler(API_TABLE.scheduleSet, async ({ topic, everyMs, ...rest }, { caller }) => {
-      const schedule = { ...rest, everyMs: everyMs === -1 ? null : everyMs };
-      const result = await broker.operations.as(caller, 'ScheduleSet').run('setSchedule', { topic }, schedule);
-      if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), schedules: [] });
-      return respond({ ...NO_ERROR, schedules: [onWire(result.value)] });
-    }),
-    apiHandler(API_TABLE.scheduleDelete, async ({ topic, name }, { caller }) => {
-      const result = await broker.operations.as(caller, 'ScheduleDelete').run('deleteSchedule', { topic }, { name });
-      return respond(result.kind === 'ok' ? { ...NO_ERROR, existed: result.value } : statusOf(broker, topic, result));
-    }),
+    apiHandler(
+      API_TABLE.scheduleSet,
+      async ({ topic, everyMs, ...rest }, { caller }) => {
+        const schedule = { ...rest, everyMs: everyMs === -1 ? null : everyMs };
+        const result = await broker.operations.as(caller, 'ScheduleSet').run('setSchedule', { topic }, schedule);
+        if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), schedules: [] });
+        return respond({ ...NO_ERROR, schedules: [onWire(result.value)] });
+      },
+      { pipelined: true },
+    ),
+    apiHandler(
+      API_TABLE.scheduleDelete,
+      async ({ topic, name }, { caller }) => {
+        const result = await broker.operations.as(caller, 'ScheduleDelete').run('deleteSchedule', { topic }, { name });
+        return respond(result.kind === 'ok' ? { ...NO_ERROR, existed: result.value } : statusOf(broker, topic, result));
+      },
+      { pipelined: true },
+    ),
     apiHandler(API_TABLE.scheduleList, async ({ topic }, { caller }) => {
       const result = await broker.operations.as(caller, 'ScheduleList').run('listSchedules', { topic });
       if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), schedules: [] });

@@ -1,11 +1,15 @@
 /** Combines the calls of one turn of the event loop into few requests. */
-import { ClientError } from '../client-error.ts';
-import type { KafkaClient } from '../kafka-client.ts';
+import { ClientError } from './client-error.ts';
+import type { KafkaClient } from './kafka-client.ts';
 
 export interface BatchPlan<Item, Output> {
   /** Items with different keys never share a request. */
   readonly keyOf?: (item: Item) => number | string;
   readonly itemsMax: number;
+  /** One request at a time. The next one takes items until then. */
+  readonly isSerial?: boolean;
+  /** If true, the later item starts a new request. */
+  readonly conflicts?: (earlier: Item, later: Item) => boolean;
   /** An item's share of the 64 KiB of a request. */
   readonly bytesOf?: (item: Item) => number;
   /** Resolves to one output for each item. */
@@ -26,6 +30,7 @@ export class TurnBatches<Item, Output> {
   readonly #clock: KafkaClient['ports']['clock'];
   readonly #plan: BatchPlan<Item, Output>;
   readonly #open = new Map<number | string, Batch<Item, Output>>();
+  #last = Promise.resolve();
 
   constructor({ ports }: KafkaClient, plan: BatchPlan<Item, Output>) {
     this.#clock = ports.clock;
@@ -33,11 +38,12 @@ export class TurnBatches<Item, Output> {
   }
 
   add(item: Item): Promise<Output> {
-    const { keyOf, bytesOf, itemsMax } = this.#plan;
+    const { keyOf, bytesOf, itemsMax, isSerial, conflicts } = this.#plan;
     const [key, bytes] = [keyOf?.(item) ?? 0, bytesOf?.(item) ?? 0];
     return new Promise((resolve, reject) => {
       const open = this.#open.get(key);
-      if (open !== undefined && open.items.length < itemsMax && open.bytes + bytes <= BYTES_MAX) {
+      const fits = open !== undefined && open.items.length < itemsMax && open.bytes + bytes <= BYTES_MAX;
+      if (fits && !(conflicts !== undefined && open.items.some((earlier) => conflicts(earlier, item)))) {
         open.items.push(item);
         open.callers.push({ resolve, reject });
         open.bytes += bytes;
@@ -45,10 +51,11 @@ export class TurnBatches<Item, Output> {
       }
       const batch: Batch<Item, Output> = { items: [item], callers: [{ resolve, reject }], bytes };
       this.#open.set(key, batch);
-      this.#clock.defer(() => {
+      const start = (): Promise<void> => {
         if (this.#open.get(key) === batch) this.#open.delete(key);
-        void this.#send(batch);
-      });
+        return this.#send(batch);
+      };
+      this.#clock.defer(() => void (isSerial === true ? (this.#last = this.#last.then(start)) : start()));
     });
   }
 
