@@ -16,6 +16,7 @@ export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-por
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, isLoopback, ListenError } from './network.ts';
 export { Lane } from './lane.ts';
+export { onAbort } from './on-abort.ts';
 export { longNow } from './long-periods.ts';
 export {
   describeStoreError,

@@ -1,3 +1,5 @@
+import { onAbort } from './on-abort.ts';
+
 /** Limits the requests of one kind of work that are in flight. Callers get their turns in order. */
 export class Lane {
   #free: number;
@@ -17,11 +19,11 @@ export class Lane {
     return new Promise((resolve) => {
       const end = (): void => {
         this.#waiting.delete(end);
-        signal.removeEventListener('abort', end);
+        unlisten();
         resolve(!signal.aborted);
       };
       this.#waiting.add(end);
-      signal.addEventListener('abort', end);
+      const unlisten = onAbort(signal, end);
     });
   }
 

@@ -8,7 +8,7 @@
  *
  * A call's timeout begins when it is sent. Only its signal ends the wait before that.
  */
-import { isBucket, isStoreError, Lane, StoreError } from '../../../platform/ports/index.ts';
+import { isBucket, isStoreError, Lane, onAbort, StoreError } from '../../../platform/ports/index.ts';
 import type { ObjectStore, Ports, StoreCall, StoreSettings } from '../../../platform/ports/index.ts';
 import { Backoff } from './backoff.ts';
 import { requireMarker } from './marker.ts';
@@ -40,7 +40,6 @@ export class GuardedStore {
   readonly #options: GuardedStoreOptions;
   readonly #backoffs: Readonly<Record<Operation, Backoff>>;
   readonly #calls = new Set<AbortController>();
-  readonly #callsBySignal = new WeakMap<AbortSignal, Set<AbortController>>();
   #store: Promise<ObjectStore> | null = null;
   /** The store id whose marker was there when it was last read. */
   #confirmed: string | null = null;
@@ -101,7 +100,7 @@ export class GuardedStore {
     // oxlint-disable-next-line no-restricted-globals -- only the caller and `close` abort it
     const controller = new AbortController();
     if (this.#isClosed || call.signal?.aborted === true) controller.abort();
-    const siblings = call.signal && this.#callsOf(call.signal).add(controller);
+    const unlisten = call.signal && onAbort(call.signal, () => controller.abort());
     this.#calls.add(controller);
     const hasTurn = await lane.enter(controller.signal);
     try {
@@ -110,18 +109,8 @@ export class GuardedStore {
     } finally {
       if (hasTurn) lane.leave();
       this.#calls.delete(controller);
-      siblings?.delete(controller);
+      unlisten?.();
     }
-  }
-
-  /** Many calls share a signal, and Node 20 warns above ten listeners. */
-  #callsOf(signal: AbortSignal): Set<AbortController> {
-    const known = this.#callsBySignal.get(signal);
-    if (known !== undefined) return known;
-    const calls = new Set<AbortController>();
-    this.#callsBySignal.set(signal, calls);
-    signal.addEventListener('abort', () => calls.forEach((call) => call.abort()));
-    return calls;
   }
 
   async #paced<T>(operation: Operation, signal: AbortSignal, request: Request<T>): Promise<T> {
