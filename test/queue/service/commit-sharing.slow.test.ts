@@ -297,3 +297,12 @@ it.each([
     expect([open(), await ready('a'), await ready('b')]).toEqual([[], 15, 15]);
   }),
 );
+
+it('a burst of commits shares transactions on an idle node too', () =>
+  story({ nodes: 1 }, async ({ load, commit, outcomes, ready }) => {
+    load.mockReturnValue(0);
+    const begin = vi.spyOn(TransactionPool.prototype, 'begin');
+    expect(new Set(await outcomes(Array.from({ length: 100 }, () => commit('x'))))).toEqual(new Set(['ok']));
+    expect([await ready('a'), await ready('b')]).toEqual([100, 100]);
+    expect(begin.mock.calls.length).toBeLessThan(20);
+  }));

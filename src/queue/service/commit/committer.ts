@@ -102,7 +102,12 @@ export class Committer {
     this.#calls = defineCommitCalls(options.router, options.engine, options.transactions);
     this.#waitCalls = defineWaitCalls(options.router, options.engine);
     const { clock, image } = options.router.context;
-    this.#groups = new GroupCommit({ clock, image, commit: (shared) => this.#commitShared(shared) });
+    this.#groups = new GroupCommit({
+      clock,
+      image,
+      running: () => this.#running,
+      commit: (shared) => this.#commitShared(shared),
+    });
   }
 
   coordinator(): number | null {

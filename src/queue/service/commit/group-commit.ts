@@ -15,6 +15,8 @@ import type { Committed } from './types.ts';
 
 /** Of the event loop. Below it, waiting would only add latency. Nodes that share their cores are saturated well below 1. */
 const BUSY_UTILIZATION = 0.25;
+/** So many commits at once make a node busy too. The utilization shows a burst too late, and a slow network not at all. */
+const BUSY_COMMITS = 16;
 /** The longest wait for the previous group. */
 const PREVIOUS_MS = 30;
 /** The longest wait for the clients of that group. */
@@ -28,6 +30,8 @@ type Outcome = Committed | null;
 export interface GroupCommitOptions {
   readonly clock: Clock;
   readonly image: () => MetadataImage;
+  /** How many commits the node has admitted and not finished. */
+  readonly running: () => number;
   readonly commit: (shared: SharedPlan) => Promise<Outcome>;
 }
 
@@ -73,8 +77,9 @@ export class GroupCommit {
 
   /** Only queues: Kafka's consumers read aborted records by default, and would see a send twice if its group is refused. */
   #keyOf({ plan, identity }: PendingCommit): string | null {
-    const { clock, image } = this.#options;
-    if ((clock.utilization?.() ?? 0) < BUSY_UTILIZATION || !isSmall(plan)) return null;
+    const { clock, image, running } = this.#options;
+    const isBusy = (clock.utilization?.() ?? 0) >= BUSY_UTILIZATION || running() > BUSY_COMMITS;
+    if (!isBusy || !isSmall(plan)) return null;
     const participants = plan.parts.map(({ participant }) => participant);
     const topics = participants.map(({ topicId }) => image().topicsById.get(topicId));
     if (topics.some((topic) => topic === undefined || queueMode(topic) !== 'queue')) return null;
