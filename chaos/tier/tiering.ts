@@ -70,7 +70,8 @@ export class Tiering {
     await tierCatchesUp(stage, checks);
     await servesWithoutStore(stage, checks, 't');
     const client = stage.cluster.client('tier-auditor');
-    await stage.cluster.wait(Promise.all(checks.logs().map((log) => readsRecorded(client, log, 'T3'))));
+    // Consumers do not share a connection. On one, each fetch would wait for the cache to give up another partition's chunk.
+    await stage.cluster.wait(Promise.all(checks.logs().map((log) => readsRecorded(client.fork(), log, 'T3'))));
   }
 
   /** It kills the cluster. */
