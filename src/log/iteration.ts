@@ -2,22 +2,9 @@
  * Lets a watch or a read end at any moment. By itself, a generator notices an abort only while it waits, and `return()` only while
  * it does not, so it would keep its place and its request on the server.
  */
+import { onAbort } from '../platform/ports/index.ts';
 import { LogError } from './errors.ts';
 import { abortError } from './pending-calls.ts';
-
-/** One listener serves all iterations of a signal, because Node warns of more than ten. */
-const bySignal = new WeakMap<AbortSignal, { readonly all: Set<() => void>; readonly listener: () => void }>();
-
-/** Returns the function that stops listening. */
-function listen(signal: AbortSignal, onAbort: () => void): () => void {
-  const all = bySignal.get(signal)?.all ?? new Set();
-  const listener = bySignal.get(signal)?.listener ?? ((): void => all.forEach((each) => each()));
-  if (all.size === 0) signal.addEventListener('abort', listener);
-  bySignal.set(signal, { all: all.add(onAbort), listener });
-  return () => {
-    if (all.delete(onAbort) && all.size === 0) signal.removeEventListener('abort', listener);
-  };
-}
 
 /** `link` takes the caller's signal, and returns one that `return()` and `throw()` also abort. The generator calls it first. */
 export function cancellable<Item>(
@@ -32,7 +19,7 @@ export function cancellable<Item>(
   const items = generate((signal) => {
     if (signal?.aborted === true) ending.abort(signal.reason);
     else if (signal !== undefined)
-      unlisten = listen(signal, () => {
+      unlisten = onAbort(signal, () => {
         unreported = abortError(signal);
         ending.abort(signal.reason);
         void finish();

@@ -1,11 +1,14 @@
 /** One listener for each abort signal. Many calls share a signal, and Node 20 warns above ten listeners. */
 
-const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
+const bySignal = new WeakMap<AbortSignal, { readonly all: Set<() => void>; readonly listener: () => void }>();
 
-/** Returns a function that removes the callback. */
+/** Returns the function that stops listening. */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {
-  const callbacks = callbacksOf.get(signal) ?? new Set();
-  if (!callbacksOf.has(signal)) signal.addEventListener('abort', () => callbacks.forEach((each) => each()));
-  callbacksOf.set(signal, callbacks.add(callback));
-  return () => void callbacks.delete(callback);
+  const all = bySignal.get(signal)?.all ?? new Set();
+  const listener = bySignal.get(signal)?.listener ?? ((): void => all.forEach((each) => each()));
+  if (all.size === 0) signal.addEventListener('abort', listener);
+  bySignal.set(signal, { all: all.add(callback), listener });
+  return () => {
+    if (all.delete(callback) && all.size === 0) signal.removeEventListener('abort', listener);
+  };
 }
