@@ -68,3 +68,10 @@ export class TurnBatches<Item, Output> {
     else for (const caller of callers) caller.reject(error);
   }
 }
+
+/** For a read without arguments. The calls of one turn get the same result. */
+export function sharedInTurn<Output>(kafka: KafkaClient, read: () => Promise<Output>): () => Promise<Output> {
+  const send = (calls: readonly null[]): Promise<Output[]> => read().then((output) => calls.map(() => output));
+  const batches = new TurnBatches<null, Output>(kafka, { itemsMax: Infinity, send });
+  return () => batches.add(null);
+}

@@ -1,5 +1,6 @@
 /**
- * `npm run task -- openwire:speed [MODE ...] [--seconds N] [--rounds N] [--nodes N] [--alone] [--cpu-prof DIRECTORY]`: persistent 1 KiB messages a
+ * `npm run task -- openwire:speed [MODE ...] [--seconds N] [--rounds N] [--nodes N] [--alone] [--cpu-prof DIRECTORY]`:
+ * persistent 1 KiB messages a
  * second through one queue with 16 JMS producers and 16 consumers, on three nodes or `--nodes` and, unless `--alone`, on one ActiveMQ.
  *
  * Modes: `plain`; `transacted`, which commits each send and each receive; and on request `relay`, whose consumers also send in their

@@ -5,6 +5,7 @@ import { describeMove } from '../cluster-binding.ts';
 import { afterInput } from '../deadlines.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { Producer } from '../producer.ts';
+import { sharedInTurn } from '../turn-batches.ts';
 import { createIfMissing, declareQueue, ignoredLayout, overriddenConfigs } from '../queue/declare.ts';
 import { policyConfigs, QUEUE_OPTIONS } from '../queue/policy-configs.ts';
 import type { GroupLag, Health, QueueInfo, QueueListing, TopicInfo, TopicListing } from './admin-types.ts';
@@ -84,6 +85,8 @@ class ClusterClient implements Client {
   /** Settlements of messages from `receive` that have no outcome yet. */
   #settling = 0;
   readonly #settled: Wakeup;
+  readonly #topicList: () => Promise<readonly TopicListing[]>;
+  readonly #queueList: () => Promise<readonly QueueListing[]>;
   #health: HealthProbe | null = null;
   #closing: Promise<void> | null = null;
 
@@ -92,6 +95,8 @@ class ClusterClient implements Client {
     this.#onError = onError;
     this.#onWarning = onWarning;
     this.#settled = new Wakeup(kafka.ports.clock);
+    this.#topicList = sharedInTurn(kafka, () => kafka.within(admin.listTopics(kafka)));
+    this.#queueList = sharedInTurn(kafka, () => kafka.within(admin.listQueues(kafka)));
     const sending = { deliveryTimeoutMs: kafka.callTimeoutMs, batchBytesMax: BATCH_BYTES_MAX, splitsBatches: true };
     this.#producer = new Producer(kafka.fork(), { ...sending, createTopics: true });
     const producer = new Producer(kafka.fork(), sending);
@@ -155,8 +160,8 @@ class ClusterClient implements Client {
     return consumer;
   }
 
-  listTopics(): Promise<TopicListing[]> {
-    return this.#kafka.within(admin.listTopics(this.#kafka));
+  async listTopics(): Promise<TopicListing[]> {
+    return (await this.#topicList()).map((topic) => ({ ...topic }));
   }
 
   describeTopic(name: string): Promise<TopicInfo | null> {
@@ -167,8 +172,8 @@ class ClusterClient implements Client {
     return this.#kafka.within(this.#deleting(name, admin.deleteTopic(this.#kafka, name)));
   }
 
-  listQueues(): Promise<QueueListing[]> {
-    return this.#kafka.within(admin.listQueues(this.#kafka));
+  async listQueues(): Promise<QueueListing[]> {
+    return (await this.#queueList()).map((queue) => ({ ...queue }));
   }
 
   describeQueue(name: string): Promise<QueueInfo | null> {

@@ -1,5 +1,6 @@
 /**
- * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla, on three nodes and on one, and of BullMQ, without and with
+ * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla, on three nodes and
+ * on one, and of BullMQ, without and with
  * results. One process sends in bulks and runs one worker. A round lasts from the first send until the last job is recorded as finished.
  * Then it times single jobs from send to handler, one after the other and with pauses. Last, for Flotilla alone, it times 1,000 gets and
  * cancels at once, and pages of a list of `--backlog` jobs. `--children` compares child jobs with BullMQ's flows.

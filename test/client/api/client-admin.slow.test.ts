@@ -113,6 +113,9 @@ it('creates and deletes concurrent topics in few requests, each with its own out
   const created = await run(Promise.all([...names, 't0'].map((name) => client.createTopic(name))));
   expect(created).toEqual([...names.map(() => true), false]);
   expect(await run(refused)).toBe('INVALID_REPLICATION_FACTOR');
+  const before = sent('Metadata');
+  const [first, second] = await run(Promise.all(names.map(() => client.listTopics())));
+  expect([first.pop().name, second.length, sent('Metadata') - before]).toEqual(['t9', 20, 1]);
   const deleted = await run(Promise.all([...names, 't0'].map((name) => client.deleteTopic(name))));
   expect(deleted.slice(0, 20)).toEqual(names.map(() => true));
   expect(await run(client.listTopics())).toEqual([]);

@@ -14,7 +14,8 @@ import { sourceName } from '../../queue/queue-requests.ts';
 import type { QueueSource } from '../../queue/queue-requests.ts';
 import { receiveWithin } from '../../queue/queue-route.ts';
 import { Settler } from '../../queue/settler.ts';
-import { TurnBatches } from '../../turn-batches.ts';
+import { sharedInTurn } from '../../turn-batches.ts';
+import type { TurnBatches } from '../../turn-batches.ts';
 import { handlerModule } from '../../threads/thread-pool.ts';
 import { checkOptions, durationWithin, flag, integer, invalid, milliseconds, oneOf, text } from '../arguments.ts';
 import { guarded } from '../background-task.ts';
@@ -172,7 +173,7 @@ class SourceHandle implements Receiver {
   #waiter: ResultWaiter | null = null;
   #receives: SharedReceives<QueueMessage> | null = null;
   #singleJobs: SingleJobs | null = null;
-  #descriptions: TurnBatches<null, QueueDescription> | null = null;
+  #description: (() => Promise<QueueDescription>) | null = null;
 
   constructor(context: QueueContext, source: QueueSource) {
     this.name = source.topic;
@@ -351,11 +352,8 @@ class SourceHandle implements Receiver {
   }
 
   async #describe(): Promise<SubscriptionCounts> {
-    this.#descriptions ??= new TurnBatches(this.#admin, {
-      itemsMax: Infinity,
-      send: (calls) => new QueueAdmin(this.#admin).describe(this.name).then((found) => calls.map(() => found)),
-    });
-    const { subscriptions } = await this.#descriptions.add(null);
+    this.#description ??= sharedInTurn(this.#admin, () => new QueueAdmin(this.#admin).describe(this.name));
+    const { subscriptions } = await this.#description();
     const found = subscriptions.find(({ group }) => group === (this.#source.group ?? null));
     if (found === undefined)
       throw new ClientError('refused', `no subscription to ${sourceName(this.#source)}`, {
