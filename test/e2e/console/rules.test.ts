@@ -124,6 +124,8 @@ describe('a confirmation', () => {
     ]);
     await visit('groups/g');
     await act('Reset offsets', { To: shown, Topic: 'timed' }, 'Preview', 'Reset');
+    // The result of an earlier reset may still be shown.
+    await dialog().waitFor({ state: 'hidden' });
     await see('Set 1 offset', result());
     expect(await commits('g')).toEqual([3, 0, 1]);
   });
