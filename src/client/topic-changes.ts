@@ -1,4 +1,5 @@
 /** Concurrent creations or deletions share a request, and so a commit. A node would serve separate requests one at a time. */
+import { millis } from '../../raft/index.ts';
 import { API_TABLE, ZERO_UUID } from '../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../kafka-wire/index.ts';
 import { ClientError } from './client-error.ts';
@@ -21,6 +22,8 @@ export interface TopicChanges {
 }
 
 const TOPICS_MAX = 100;
+/** Each caller first looks its topic up, so a burst arrives over several turns. */
+const LINGER = millis(5);
 /** The node responds when the request's own timeout is over, and then knows the outcome. */
 export const RESPONSE_MARGIN_MS = 1000;
 
@@ -63,14 +66,15 @@ export function topicChanges(kafka: KafkaClient): TopicChanges {
   // A request must not name a topic twice.
   const plan = {
     itemsMax: TOPICS_MAX,
-    isSerial: true,
+    linger: LINGER,
     conflicts: (left: { name: string }, right: { name: string }) => left.name === right.name,
   };
   const changes: TopicChanges = ofClient.get(kafka) ?? {
     create: new TurnBatches<Creation, Created>(kafka, {
       ...plan,
       keyOf: ({ validateOnly }) => Number(validateOnly),
-      bytesOf: (topic) => JSON.stringify(topic).length,
+      // Partitions count too, because a request may create only 100,000.
+      bytesOf: (topic) => JSON.stringify(topic).length + (topic.numPartitions ?? 0),
       send: (topics) => create(kafka, topics),
     }),
     delete: new TurnBatches<Deletion, Deleted>(kafka, { ...plan, send: (topics) => remove(kafka, topics) }),

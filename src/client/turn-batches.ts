@@ -1,4 +1,5 @@
 /** Combines the calls of one turn of the event loop into few requests. */
+import type { Millis } from '../../raft/index.ts';
 import { ClientError } from './client-error.ts';
 import type { KafkaClient } from './kafka-client.ts';
 
@@ -6,8 +7,8 @@ export interface BatchPlan<Item, Output> {
   /** Items with different keys never share a request. */
   readonly keyOf?: (item: Item) => number | string;
   readonly itemsMax: number;
-  /** One request at a time. The next one takes items until then. */
-  readonly isSerial?: boolean;
+  /** While a request is in flight, the next one takes items for this long instead of one turn. */
+  readonly linger?: Millis;
   /** If true, the later item starts a new request. */
   readonly conflicts?: (earlier: Item, later: Item) => boolean;
   /** An item's share of the 64 KiB of a request. */
@@ -30,7 +31,7 @@ export class TurnBatches<Item, Output> {
   readonly #clock: KafkaClient['ports']['clock'];
   readonly #plan: BatchPlan<Item, Output>;
   readonly #open = new Map<number | string, Batch<Item, Output>>();
-  #last = Promise.resolve();
+  #inFlight = 0;
 
   constructor({ ports }: KafkaClient, plan: BatchPlan<Item, Output>) {
     this.#clock = ports.clock;
@@ -38,7 +39,7 @@ export class TurnBatches<Item, Output> {
   }
 
   add(item: Item): Promise<Output> {
-    const { keyOf, bytesOf, itemsMax, isSerial, conflicts } = this.#plan;
+    const { keyOf, bytesOf, itemsMax, linger, conflicts } = this.#plan;
     const [key, bytes] = [keyOf?.(item) ?? 0, bytesOf?.(item) ?? 0];
     return new Promise((resolve, reject) => {
       const open = this.#open.get(key);
@@ -51,16 +52,19 @@ export class TurnBatches<Item, Output> {
       }
       const batch: Batch<Item, Output> = { items: [item], callers: [{ resolve, reject }], bytes };
       this.#open.set(key, batch);
-      const start = (): Promise<void> => {
+      const start = (): void => {
         if (this.#open.get(key) === batch) this.#open.delete(key);
-        return this.#send(batch);
+        void this.#send(batch);
       };
-      this.#clock.defer(() => void (isSerial === true ? (this.#last = this.#last.then(start)) : start()));
+      if (linger !== undefined && this.#inFlight > 0) this.#clock.setTimer(linger, start);
+      else this.#clock.defer(start);
     });
   }
 
   async #send({ items, callers }: Omit<Batch<Item, Output>, 'bytes'>): Promise<void> {
+    this.#inFlight += 1;
     const [sent] = await Promise.allSettled([this.#plan.send(items)]);
+    this.#inFlight -= 1;
     if (sent.status === 'fulfilled') return callers.forEach((caller, at) => caller.resolve(sent.value[at] as Output));
     const error: unknown = sent.reason;
     if (items.length > 1 && error instanceof ClientError && error.code === this.#plan.splitsAt)

@@ -143,3 +143,19 @@ it('shares commits between more kicks than it has connections', async () => {
   expect(await run(queue.counts())).toMatchObject({ ready: 200, delayed: 100 });
   request.mockRestore();
 });
+
+it('lets no creation wait for the response to another', async () => {
+  const { cluster, client, run } = await startConsumerRig({ nodes: 3 });
+  await run(client.listTopics());
+  const request = vi.spyOn(BrokerLink.prototype, 'request');
+  const creations = () =>
+    request.mock.calls.flatMap(([api, body]) => (api.name === 'CreateTopics' ? [body.topics] : []));
+  for (const from of [1, 2, 3]) for (const to of [1, 2, 3]) if (from !== to) cluster.delay(from, to, 200);
+  const validated = [1, 2].map((at) => client.createTopic(`large-${at}`, { partitions: 60_000, replicationFactor: 4 }));
+  const outcomes = Promise.allSettled([...upTo(50).map(() => client.createTopic('same')), ...validated]);
+  await cluster.pass(150);
+  expect(creations().flat()).toHaveLength(52);
+  expect(creations().filter((topics) => topics.some(({ name }) => name.startsWith('large')))).toHaveLength(2);
+  expect((await run(outcomes)).filter(({ value }) => value === true)).toHaveLength(1);
+  request.mockRestore();
+});
