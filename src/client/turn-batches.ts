@@ -7,7 +7,7 @@ export interface BatchPlan<Item, Output> {
   /** Items with different keys never share a request. */
   readonly keyOf?: (item: Item) => number | string;
   readonly itemsMax: number;
-  /** While a request is in flight, the next one takes items for this long instead of one turn. */
+  /** Replaces the turn: an item leaves at once, unless a request is in flight. The next request then takes items for this long. */
   readonly linger?: Millis;
   /** If true, the later item starts a new request. */
   readonly conflicts?: (earlier: Item, later: Item) => boolean;
@@ -56,8 +56,9 @@ export class TurnBatches<Item, Output> {
         if (this.#open.get(key) === batch) this.#open.delete(key);
         void this.#send(batch);
       };
-      if (linger !== undefined && this.#inFlight > 0) this.#clock.setTimer(linger, start);
-      else this.#clock.defer(start);
+      if (linger === undefined) this.#clock.defer(start);
+      else if (this.#inFlight > 0) this.#clock.setTimer(linger, start);
+      else start();
     });
   }
 
