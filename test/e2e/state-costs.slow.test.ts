@@ -78,10 +78,16 @@ async function start(settings) {
     for (const [count, load] of Object.values(loads)) await load(count / 5);
     let before = await measure();
     for (const [name, [count, load]] of Object.entries(loads)) {
-      await load(count);
-      const after = await measure();
-      expectAbout(name, after.charged - before.charged, after.heap - before.heap);
-      before = after;
+      // The median of three, because what a node keeps for a few seconds counts for one round and against the next.
+      const rounds = [];
+      while (rounds.length < 3) {
+        await load(count);
+        const after = await measure();
+        rounds.push({ charged: after.charged - before.charged, heap: after.heap - before.heap });
+        before = after;
+      }
+      const [, { charged, heap }] = rounds.sort((left, right) => left.heap / left.charged - right.heap / right.charged);
+      expectAbout(name, charged, heap);
     }
     link.destroy();
     await client.close();
@@ -161,11 +167,11 @@ it('charges the other kinds about what stays in the heap', async () => {
 
   async function schedules(count) {
     const queue = await client.queue(randomUUID());
-    await times(count, () => queue.schedule(randomUUID(), { every: '1h' }, 'x'));
+    await times(count, () => queue.schedule(randomUUID(), '0 8 1 1 *', 'x'));
   }
 
   async function schema() {
-    const fields = list(30, (index) => ({ name: `field_${index}`, type: 'string', doc: randomUUID() }));
+    const fields = list(30, (index) => ({ name: `field_${index}`, type: 'string', doc: `${randomUUID()} €` }));
     const response = await fetch(`http://${cluster.address(1, 'schema-registry')}/subjects/${randomUUID()}/versions`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
@@ -200,7 +206,7 @@ it('charges the other kinds about what stays in the heap', async () => {
         ask('incrementalAlterConfigs', 1, { resources: list(count, groupConfig), validateOnly: false }, firstError),
     ],
     transactions: [2000, (count) => times(count, () => init(randomUUID()))],
-    schedules: [300, schedules],
+    schedules: [900, schedules],
     schemas: [
       300,
       async (count) => {
@@ -213,7 +219,7 @@ it('charges the other kinds about what stays in the heap', async () => {
     ],
     acls: [3000, (count) => ask('createAcls', 1, { creations: list(count, acl) }, firstError)],
     // Last, because their sessions expire.
-    members: [200, (count) => times(count / 20, () => members(20))],
+    members: [400, (count) => times(count / 20, () => members(20))],
   });
 });
 
