@@ -128,10 +128,11 @@ it('charges topics, queues, bindings and groups about what stays in the heap', a
   await check({
     groups: [1000, (count) => times(count, () => group(1))],
     offsets: [250, (count) => times(count, () => group(20))],
+    bindings: [1500, (count) => times(count, () => channel.bindQueue('bound', 'amq.topic', `user.${randomUUID()}.#`))],
+    // Last, because a new partition takes more memory during its first seconds.
     partitions: [400, topic],
     topics: [200, (count) => times(count, () => topic(1))],
     queues: [100, queues],
-    bindings: [1500, (count) => times(count, () => channel.bindQueue('bound', 'amq.topic', `user.${randomUUID()}.#`))],
   });
   await amqp.close();
 });
@@ -167,7 +168,7 @@ it('charges the other kinds about what stays in the heap', async () => {
 
   async function schedules(count) {
     const queue = await client.queue(randomUUID());
-    await times(count, () => queue.schedule(randomUUID(), '0 8 1 1 *', 'x'));
+    await times(count, () => queue.schedule(randomUUID().repeat(3), '0 8 1 1 *', 'x', { timeZone: 'Europe/Berlin' }));
   }
 
   async function schema() {
