@@ -107,7 +107,7 @@ export async function checkMachine<State, Command, Result>(
     for (let run = 0; run < runs; run += 1) {
       const played = await play(
         subject,
-        drawScenario(run === 0 ? seed : `${seed}-${run}`, nodes, commandsPerRun, source, hasRollout(subject)),
+        await drawScenario(run === 0 ? seed : `${seed}-${run}`, nodes, commandsPerRun, source, hasRollout(subject)),
       );
       const { result, workload } = played;
       if (result.failure !== null) throw await report(subject, played, result.failure);

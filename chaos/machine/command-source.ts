@@ -12,7 +12,7 @@ export interface Arbitrary<T> {
   shrink(value: never, context: unknown): Iterable<Generated<T>>;
 }
 
-export type CommandSource<T> = (seed: number, count: number) => readonly Generated<T>[];
+export type CommandSource<T> = (seed: number, count: number) => Promise<readonly Generated<T>[]>;
 
 export async function commandSource<T>(commands: Arbitrary<T>): Promise<CommandSource<T>> {
   const fc = await loadFastCheck();
@@ -27,12 +27,12 @@ export async function commandSource<T>(commands: Arbitrary<T>): Promise<CommandS
       return false;
     }
 
-    shrink(): FastCheck.Stream<FastCheck.Value<Generated<T>>> {
-      return fc.Stream.nil();
+    shrink(): never {
+      throw new Error('fc.sample does not shrink');
     }
   }
-  // The last two override `configureGlobal`.
-  return (seed, numRuns) => fc.sample(new WithContext(), { seed, numRuns, examples: [], path: '' });
+  // The last two override `configureGlobal`. `sample` returns a promise since fast-check 5.
+  return async (seed, numRuns) => fc.sample(new WithContext(), { seed, numRuns, examples: [], path: '' });
 }
 
 async function loadFastCheck(): Promise<typeof FastCheck> {

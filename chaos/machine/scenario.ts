@@ -56,19 +56,20 @@ export function hasRollout<State, Command, Result>({ machine, previous }: Subjec
   return previous !== undefined || (machine.minVersion ?? Infinity) < versionOf(machine);
 }
 
-export function drawScenario<Command>(
+export async function drawScenario<Command>(
   seed: string,
   nodes: number,
   count: number,
   source: CommandSource<Command>,
   rolls: boolean,
-): Scenario<Command> {
+): Promise<Scenario<Command>> {
   const random = seededRandom(seed).fork('scenario');
   const place = (): { at: number; node: number } => ({ at: random.below(MILLISECONDS), node: 1 + random.below(nodes) });
   const times = (kind: 'query' | 'stale query' | 'snapshot', length: number): Step<Command>[] =>
     Array.from({ length }, () => ({ ...place(), kind }));
+  const commands = await source(random.below(2 ** 31), count);
   const steps = [
-    ...source(random.below(2 ** 31), count).map((command): Step<Command> => ({ ...place(), kind: 'submit', command })),
+    ...commands.map((command): Step<Command> => ({ ...place(), kind: 'submit', command })),
     ...times('query', 12),
     ...times('stale query', 4),
     ...times('snapshot', 2 + random.below(4)),

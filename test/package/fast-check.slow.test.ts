@@ -1,0 +1,26 @@
+/** `checkMachine`, installed from the tarball beside each current release of its optional peer. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { satisfies } from 'semver';
+import { expect, it } from 'vitest';
+import { emptyProject, node, npm, pack, root, scratchFolder } from './user-project.ts';
+
+const PROGRAM = `
+import * as fc from 'fast-check';
+import { checkMachine } from 'flotilla/testing';
+
+const commands = fc.record({ add: fc.nat({ max: 1000 }) });
+const machine = { initial: () => ({ last: 0 }), apply: (state, { add }) => (state.last = add) };
+const error = await checkMachine({ machine, commands, invariant: (state) => state.last < 100 }).catch((error) => error);
+console.log(JSON.stringify(error.commands));
+`;
+const scratch = scratchFolder();
+const versions = ['4.11.1', ...(satisfies(process.version, '>=22.12') ? ['5.0.1'] : [])];
+
+it.each(versions)('checkMachine shrinks a failure with fast-check %s', async (version) => {
+  const project = emptyProject(scratch, version);
+  const { tarball } = await pack(root, scratch);
+  await npm(project, 'install', tarball, `fast-check@${version}`);
+  writeFileSync(join(project, 'check.mjs'), PROGRAM);
+  expect(JSON.parse(await node(project, 'check.mjs'))).toEqual([{ add: 100 }]);
+});
