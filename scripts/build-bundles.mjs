@@ -136,10 +136,11 @@ export async function buildBundles() {
   mkdirSync(target, { recursive: true });
   const plugins = [apart, protocolsApart, await zstdFrom('./zstd.js'), onlyUsedFiles];
   const options = { ...common, outdir: target };
+  const zstd = await zstdModule();
   await Promise.all([
     buildPrograms(target, plugins),
     build({ ...options, entryPoints: { yaml: 'yaml' } }),
-    build({ ...common, stdin: { contents: await zstdModule() }, outfile: join(target, 'zstd.js'), sourcemap: false }),
+    build({ ...common, stdin: { contents: zstd }, outfile: join(target, 'zstd.js'), sourcemap: false }),
     build({
       ...options,
       plugins,

@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const JAVA = 'JDK 17 and Maven';
+const JAVA = 'JDK 25 and Maven';
 const S3_SERVER = 'minio or weed (conda-forge: minio-server, seaweedfs)';
 
 /** `build` is `all`, only the `bin` bundles, or `none`. `needs` is what the task needs besides Node. */
@@ -73,7 +73,7 @@ const GROUPS = {
     'client:speed': task('bin', 'test/bench/client/main.ts',
       'records a second of flotilla/client, against kafkajs'),
     'log:speed': task('none', 'test/bench/log/main.ts',
-      'writes a second and latency of flotilla/log, against etcd and DLedger', 'Go, JDK 17 and Maven for those'),
+      'writes a second and latency of flotilla/log, against etcd and DLedger', 'Go, JDK 25 and Maven for those'),
     'calls:speed': task('bin', 'test/bench/calls/main.ts',
       "each interface's operations, ranked by their cost over a plain send"),
     'openwire:speed': task('bin', 'test/bench/openwire.ts',

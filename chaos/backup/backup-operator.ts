@@ -198,7 +198,8 @@ export class BackupOperator implements Worker {
     const { clock, crypto } = this.#ports;
     const store = this.#store.view(() => this.#delay());
     const options = { clock, crypto, keepLast: 3, isInterrupted: () => this.#stopped };
-    const [result] = await Promise.allSettled([pruneBackups(await this.repository(store), options)]);
+    const repository = await this.repository(store);
+    const [result] = await Promise.allSettled([pruneBackups(repository, options)]);
     if (result.status === 'rejected') expectedFailure(result.reason);
     else if (result.value.removedChunks > 0) this.#reach('pruned');
   }

@@ -28,6 +28,7 @@ import { stopSequence } from './stop-sequence.ts';
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the constructor assigns a whole `BuiltParts`
 export interface ClusterNode extends BuiltParts {}
 
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- as above
 export class ClusterNode implements NodeParts {
   readonly options: ClusterNodeOptions;
   readonly #context: BuilderContext;

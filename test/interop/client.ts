@@ -91,9 +91,7 @@ export function jarsOfPom(pom: string): string {
   const name = `jars-${createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 16)}`;
   const copy = ['org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies', '-DincludeScope=runtime'];
   const args = ['-B', '-q', '-f', pom, ...copy, `-DoutputDirectory=${join(cache, name)}`];
-  once(name, () =>
-    succeed('the jars cannot be fetched (apt-get install openjdk-17-jdk-headless maven)', 'mvn', ...args),
-  );
+  once(name, () => succeed('the jars cannot be fetched (install JDK 25 and Maven)', 'mvn', ...args));
   return join(cache, name, '*');
 }
 
@@ -104,7 +102,7 @@ function jarsOf(name: string, version: string): string {
   cpSync(driver('java'), home, { recursive: true });
   once(`kafka-jars-${version}`, () =>
     succeed(
-      'jars of Kafka cannot be fetched (apt-get install openjdk-17-jdk-headless maven)',
+      'jars of Kafka cannot be fetched (install JDK 25 and Maven)',
       'mvn',
       '-B',
       '-q',

@@ -17,7 +17,7 @@ afterAll(() => cluster.stop());
 
 it.each([
   ['flotilla-client/nestjs', '11.2.16', 'cts', 'flotilla-client', CLIENT_PACKAGE],
-  ['flotilla/nestjs', '12.8.0', 'mts', 'flotilla/client', root],
+  ['flotilla/nestjs', '12.9.0', 'mts', 'flotilla/client', root],
 ])('%s serves an application of NestJS %s in a .%s file', async (entry, version, extension, client, source) => {
   const project = emptyProject(scratch, extension);
   const { tarball } = await pack(source, scratch);

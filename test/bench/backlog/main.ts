@@ -86,7 +86,8 @@ class Drill {
     await client.retry(() => new AdminClient(client).createPartitions('jobs', 2)).finally(() => client.close());
     this.#say('a partition is added');
     // A new client knows the new partition.
-    await Promise.all([this.#jobs.sendUpTo(await this.#openQueue(), this.#jobs.total), this.#untilDone(0.6)]);
+    const queue = await this.#openQueue();
+    await Promise.all([this.#jobs.sendUpTo(queue, this.#jobs.total), this.#untilDone(0.6)]);
     await this.#killLeader();
   }
 

@@ -1,4 +1,4 @@
-/** Builds and runs etcd and DLedger with their drivers. etcd needs Go; DLedger needs Java 17 and Maven. */
+/** Builds and runs etcd and DLedger with their drivers. etcd needs Go; DLedger needs JDK 25 and Maven. */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';

@@ -79,7 +79,8 @@ it('tells onError of an outage, whatever is waiting', () =>
     const listener = (name) => () => told.add(name);
     const client = openClient(cluster.client('waiter'), listener('result'));
     const [queue] = await run([client.queue('q', { keepResults: '1h' }), client.createTopic('t')]);
-    const result = Promise.allSettled([queue.result(await run(queue.send(1, { delay: '1h' })))]);
+    const delayed = await run(queue.send(1, { delay: '1h' }));
+    const result = Promise.allSettled([queue.result(delayed)]);
     queue.work(never, { onError: listener('worker') });
     client.transactions('p', { check: never, onError: listener('sender') });
     await run(client.consume('t', never, { onError: listener('consumer') }));

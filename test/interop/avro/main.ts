@@ -38,7 +38,7 @@ function valueDiffers(writer: ParsedSchema, binary: Buffer, json: string): boole
 
 once('avro-1.12.2', () =>
   succeed(
-    'Apache Avro cannot be fetched (apt-get install openjdk-17-jdk-headless maven)',
+    'Apache Avro cannot be fetched (install JDK 25 and Maven)',
     'mvn',
     ...[
       '-B',

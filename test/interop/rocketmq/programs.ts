@@ -6,7 +6,7 @@ import { cache, once, succeed } from '../client.ts';
 
 const JAVA_SOURCES = ['Clients.java', 'Driver.java', 'Relay.java'];
 const TOOLS_SOURCES = ['Clients.java', 'Mqadmin.java'];
-const NEEDS_JAVA = '(apt-get install openjdk-17-jdk-headless maven)';
+const NEEDS_JAVA = '(install JDK 25 and Maven)';
 
 export const source = (...names: readonly string[]): string =>
   join(process.cwd(), 'test/interop', 'rocketmq', ...names);

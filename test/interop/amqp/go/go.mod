@@ -1,5 +1,5 @@
 module interop-amqp
 
-go 1.26.0
+go 1.27.0
 
 require github.com/rabbitmq/amqp091-go v1.16.0

@@ -1,5 +1,5 @@
 module interop-beanstalk
 
-go 1.26.0
+go 1.27.0
 
 require github.com/beanstalkd/go-beanstalk v0.2.0

@@ -9,7 +9,7 @@ import { startCluster } from '../../../../chaos/testing.ts';
 import { cache, once, succeed } from '../../client.ts';
 import { runSuite } from '../../suite.ts';
 
-const NEEDS_JAVA = '(apt-get install openjdk-17-jdk-headless maven)';
+const NEEDS_JAVA = '(install JDK 25 and Maven)';
 const TWO_DELIVERIES = ['queue.delivery.limit=2', 'queue.retry.schedule=1s'];
 const GROUPS = {
   'node-fifo': ['queue.order=key'],
