@@ -13,6 +13,7 @@ import type { ReadPorts } from '../segment/file-window.ts';
 import { segmentBaseOf } from '../segment/segment-name.ts';
 import { positionOf } from '../segment/segment-run.ts';
 import { RELATIVE_MAX } from '../segment/segment.ts';
+import { decodeTermCheckpoint, TERM_CHECKPOINT_NAME } from '../segment/term-checkpoint.ts';
 import type { Span } from '../spans.ts';
 import { readJournalBatches, readRemains } from './journal-batches.ts';
 import type { JournaledLog } from './journal-batches.ts';
@@ -80,11 +81,12 @@ export class DamagedDirectory {
     const stored = read({ onSkipped, onForeign, onLost: (lost) => lostEnds.set(lost.term, lost.end) });
     const storedTerm = (): Promise<number> => lastTerm(read({ onSkipped: () => undefined }));
     let end: number | undefined = bases[0];
-    let [term, timestamp] = [0, -1];
+    let [term, timestamp, isFirst] = [0, -1, true];
     for await (const { header, bytes, from, isProven } of withJournal(stored, journal?.batches ?? [], storedTerm)) {
       end ??= header.base;
       if (header.base < end || header.term < term) continue;
-      term = header.term;
+      if (isFirst) yield* await this.#lostPrefix(group, log, end, header);
+      [term, isFirst] = [header.term, false];
       // Only a gap that compaction left is too wide for a batch.
       if (from > end && header.base - end <= RELATIVE_MAX) yield hole(end, header.base, term, header.maxTimestamp);
       if (!isProven && !isHoleMark(bytes)) onUnproven?.({ base: Math.max(from, end), end: header.end });
@@ -97,6 +99,26 @@ export class DamagedDirectory {
       yield hole(Math.max(end, lostEnd - RELATIVE_MAX), lostEnd, lostTerm, timestamp);
       [end, term] = [lostEnd, lostTerm];
     }
+  }
+
+  /**
+   * Hole marks from the log start that the term checkpoint shows up to `end`, where the oldest file begins. Without them the copy
+   * would pass for a trimmed one, and as the leader it would have the other replicas delete those records too.
+   */
+  async #lostPrefix(group: GroupId, log: string, end: number, next: BatchHeader): Promise<readonly StoredBatch[]> {
+    if (!(await this.names(log)).includes(TERM_CHECKPOINT_NAME)) return [];
+    const terms = decodeTermCheckpoint(await readRemains(this.#ports, `${this.#logs}/${log}/${TERM_CHECKPOINT_NAME}`));
+    if (typeof terms === 'string') return [];
+    const marks: StoredBatch[] = [];
+    let [markEnd, newest] = [end, next.term];
+    // The file has no checksum, so an entry that is out of order ends the walk.
+    for (const { term, start } of terms.filter((each) => each.start < end).reverse()) {
+      const base = Math.max(start, this.journaledStart(group));
+      if (base >= markEnd || term > newest || markEnd - base > RELATIVE_MAX) break;
+      marks.unshift(hole(base, markEnd, term, next.maxTimestamp));
+      [markEnd, newest] = [base, term];
+    }
+    return marks;
   }
 
   /** A node deletes a segment's list first. So a list without its segment shows a loss, which must not pass for the log start. */

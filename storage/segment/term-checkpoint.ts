@@ -7,7 +7,7 @@
  *  1 0          term, where it begins
  *  4 1998
  * ```
- * Written at checkpoints beside the segments, for people and for Kafka's own tools. Recovery does not read it: the
+ * Written at checkpoints beside the segments, for people, Kafka's own tools and a salvage. Recovery does not read it: the
  * term index lives in the group's record in the key-value store, in the same synced batch as the log's end.
  */
 import { offset, term } from '../../raft/index.ts';

@@ -168,6 +168,64 @@ it('a node that has lost its first segment does not make the others delete their
   await expectAllBack(cluster);
 });
 
+it.each([
+  ['one term', false],
+  ['several terms', true],
+])('a node that has lost its oldest files of %s deletes no records when it leads again', async (_, changesTerm) => {
+  const cluster = new SimCluster({ seed: 1, nodes: 3, segmentBytes: 200 });
+  await cluster.startAll();
+  const admin = new AdminClient(cluster.client('admin'));
+  const producer = new Producer(cluster.client('producer'), {});
+  for (const [name, configs] of Object.entries(TOPICS))
+    await cluster.wait(
+      admin.createTopic({ name, partitions: null, replicationFactor: null, assignments: [[1, 2, 3]], configs }),
+    );
+  for (const value of VALUES) {
+    for (const topic of Object.keys(TOPICS))
+      await cluster.wait(producer.send({ topic, key: null, value: Buffer.from(value) }));
+    if (!changesTerm || value !== VALUES[0]) continue;
+    await cluster.wait(cluster.stop(1));
+    await cluster.startAll();
+  }
+  await cluster.run(3000);
+  await cluster.wait(cluster.stop(1));
+  const { disk } = cluster.machine(1);
+  removeTreeAtRest(disk, '/data/journal');
+  for (const path of disk.paths().filter((each) => /\/(orders|ledger)-.*\/0+\.\w+$/.test(each)))
+    removeAtRest(disk, path);
+  const { logs } = await salvage(cluster, 1);
+  expect(logs.map(({ holes }) => holes[0]?.firstOffset)).toEqual([0, 0]);
+  await cluster.startAll();
+  await cluster.run(60_000);
+  for (const topic of Object.keys(TOPICS)) {
+    if (cluster.record(topic, 0).leader !== 1) await cluster.wait(admin.electLeader(topic, 0, 'preferred'));
+    await cluster.run(3000);
+    expect(cluster.record(topic, 0).leader).toBe(1);
+    for (const node of cluster.numbers()) expect(cluster.replica(node, topic, 0).replica.log.logStart).toBe(0);
+  }
+  await expectAllBack(cluster);
+});
+
+it('records that were trimmed or compacted away leave no hole', async () => {
+  const cluster = new SimCluster({ seed: 1, nodes: 1, segmentBytes: 200 });
+  await cluster.startAll();
+  const admin = new AdminClient(cluster.client('admin'));
+  for (const [name, configs] of Object.entries({ trimmed: {}, compacted: { 'cleanup.policy': 'compact' } }))
+    await cluster.wait(admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs }));
+  const producer = new Producer(cluster.client('producer'), {});
+  for (const topic of ['trimmed', 'compacted'])
+    for (const value of VALUES)
+      await cluster.wait(producer.send({ topic, key: Buffer.from('k'), value: Buffer.from(value) }));
+  cluster.replica(1, 'trimmed', 0).advanceLogStart(5);
+  await cluster.run(600_000);
+  await stopWithoutJournals(cluster);
+  const { disk } = cluster.machine(1);
+  const segments = disk.paths().filter((path) => /(trimmed|compacted).*\.log$/.test(path));
+  expect(segments.filter((path) => Buffer.from(disk.cachedBytes(path)).includes(VALUES[0]))).toEqual([]);
+  const { logs } = await salvage(cluster, 1, { newQuorum: true });
+  expect(logs.map(({ holes }) => holes)).toEqual([[], []]);
+});
+
 it('segments alone are enough', async () => {
   const cluster = await written(1);
   await stopWithoutJournals(cluster);
