@@ -19,7 +19,8 @@ export function exportedNames(file: string): string[] {
 }
 
 function declaredNames(declaration): string[] {
-  if (declaration.type === 'VariableDeclaration') return declaration.declarations.map(({ id }) => id.value);
+  if (declaration.type === 'VariableDeclaration')
+    return declaration.declarations.flatMap(({ id }) => id.value ?? id.properties.map(({ key }) => key.value));
   const name = (declaration.identifier ?? declaration.id).value;
   const members = declaration.body?.body ?? declaration.body ?? [];
   return [name, ...members.filter(({ key }) => key?.type === 'Identifier').map(({ key }) => `${name}.${key.value}`)];
