@@ -32,6 +32,8 @@ const CONCURRENCY = 16;
 const DOWN_MS = 5000;
 const PROGRESS_MS = 5000;
 const STALL_MS = 60_000;
+/** The jobs that are sent after the growth have no key, so none can overtake. */
+const ALLOW_GROWTH = { key: 'queue.growth.allow.reorder', value: 'true' };
 
 class Drill {
   readonly #cluster: RealCluster;
@@ -83,7 +85,9 @@ class Drill {
     await this.#addConsumers(900);
     await this.#untilDone(0.4);
     const client = connectClient(this.#cluster.bootstrap);
-    await client.retry(() => new AdminClient(client).createPartitions('jobs', 2)).finally(() => client.close());
+    const admin = new AdminClient(client);
+    await client.retry(() => admin.alterConfigs({ kind: 'topic', name: 'jobs' }, [ALLOW_GROWTH]));
+    await client.retry(() => admin.createPartitions('jobs', 2)).finally(() => client.close());
     this.#say('a partition is added');
     // A new client knows the new partition.
     const queue = await this.#openQueue();
