@@ -18,7 +18,7 @@ import { millis } from '../../raft/index.ts';
 import type { Timer } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
 import { KeyPlacement, lacksEarlierBatch, partitionKey, readBatchFit } from '../message/index.ts';
-import type { BatchFit } from '../message/index.ts';
+import type { BatchFit, Placement } from '../message/index.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { Deadlines } from './deadlines.ts';
 import type { KafkaClient } from './kafka-client.ts';
@@ -92,6 +92,7 @@ interface Unplaced {
   readonly record: OutgoingRecord;
   readonly size: number;
   readonly deadline: number;
+  readonly delivered: Delivered;
   /** Null until it is placed. */
   queue: PartitionQueue | null;
 }
@@ -132,7 +133,7 @@ export class Producer {
   readonly #client: KafkaClient;
   readonly #options: Required<ProducerOptions>;
   readonly #partitioner: Partitioner;
-  readonly #placement = new KeyPlacement();
+  readonly #placement = new KeyPlacement<Unplaced>((placement, count) => this.#placeByKey(placement, count));
   readonly #queues = new Set<PartitionQueue>();
   readonly #search: TopicSearch;
   readonly #deadlines: Deadlines;
@@ -206,14 +207,14 @@ export class Producer {
     const { topic } = record;
     const now = this.#client.ports.clock.now();
     const deadline = now + this.#options.deliveryTimeoutMs;
-    const unplaced: Unplaced = { record, size, deadline, queue: null };
+    const unplaced: Unplaced = { record, size, deadline, delivered: settled, queue: null };
     const pending = this.#deadlines.start(() => {
       const error = this.#search.lastError(topic);
       if (error === undefined && unplaced.queue !== null) this.#expireUnsent(unplaced.queue, deadline);
       settled(error ?? this.#timedOut(unplaced.queue));
     }, now);
-    if (this.#search.isOver(topic, record.partition ?? 0)) this.#place(unplaced, settled);
-    else this.#search.wait(topic, { deadline, place: () => this.#place(unplaced, settled), failed: settled });
+    if (this.#search.isOver(topic, record.partition ?? 0)) this.#place(unplaced);
+    else this.#search.wait(topic, { deadline, place: () => this.#place(unplaced), failed: settled });
   }
 
   /** Resolves when fewer bytes than the buffer's bound wait. */
@@ -271,8 +272,8 @@ export class Producer {
    * A record is placed again only if an ordered queue has grown. If its topic is recreated without that partition, it times out: a
    * lagging node can report the old topic, so sending it elsewhere could store it twice.
    */
-  #place(unplaced: Unplaced, delivered: Delivered): void {
-    const { record, size, deadline } = unplaced;
+  #place(unplaced: Unplaced): void {
+    const { record, size, delivered } = unplaced;
     const { topic } = record;
     const known = this.#client.metadata.topics.get(topic);
     const count = known?.partitions.length ?? 0;
@@ -290,15 +291,19 @@ export class Producer {
         delivered,
       );
     // A restored topic has its former id, but may have fewer partitions.
-    this.#placement.send(`${topic} ${known.id} ${this.#client.moves}`, count, (placedAmong, done) => {
-      const settled: Delivered = (result) => {
-        if (result instanceof StaleCount) return done(result.count);
-        done(null);
-        delivered(result);
-      };
-      if (this.#isStrict && deadline <= this.#client.ports.clock.now()) return settled(this.#timedOut(unplaced.queue));
-      this.#enqueue(unplaced, this.#partitioner.choose(topic, placedAmong, key, size), placedAmong, settled);
-    });
+    this.#placement.send(`${topic} ${known.id} ${this.#client.moves}`, count, unplaced);
+  }
+
+  #placeByKey(placement: Placement<Unplaced>, count: number): void {
+    const unplaced = placement.message;
+    const { record, size, deadline } = unplaced;
+    const settled: Delivered = (result) => {
+      if (result instanceof StaleCount) return this.#placement.settle(placement, result.count);
+      this.#placement.settle(placement, null);
+      placement.message.delivered(result);
+    };
+    if (this.#isStrict && deadline <= this.#client.ports.clock.now()) return settled(this.#timedOut(unplaced.queue));
+    this.#enqueue(unplaced, this.#partitioner.choose(record.topic, count, partitionKey(record), size), count, settled);
   }
 
   #enqueue(unplaced: Unplaced, index: number, placedAmong: number, delivered: Delivered): void {

@@ -125,3 +125,4 @@ export type {
   ScheduleTiming,
 } from './schedule.ts';
 export { KeyPlacement } from './key-placement.ts';
+export type { Placement } from './key-placement.ts';

@@ -5,57 +5,70 @@
  * have been stored or refused. The refused and the waiting ones are then placed by the new count, in the order of their sends.
  */
 
-/**
- * Sends a message to its key's partition among `count`, and calls `done`: with the topic's count if `count` was refused. A message that
- * is held for disk space calls it early, and again with its outcome.
- */
-export type PlaceByKey = (count: number, done: (newCount: number | null) => void) => void;
-
-interface Send {
+interface Send<Message> {
   readonly number: number;
-  readonly place: PlaceByKey;
+  readonly message: Message;
 }
 
-interface Line {
+interface Line<Message> {
+  readonly topicId: string;
   count: number;
   highestCount: number;
   unsettled: number;
-  readonly waiting: Send[];
+  readonly waiting: Send<Message>[];
 }
 
-export class KeyPlacement {
+/** One placement of a message. It is a plain object, because closures for each message cost a bulk producer a quarter more CPU. */
+export interface Placement<Message> extends Send<Message> {
+  readonly line: Line<Message>;
+  isSettled: boolean;
+}
+
+/** Sends a message to its key's partition among `count`, and calls {@link KeyPlacement.settle} with the outcome. */
+export type PlaceByKey<Message> = (placement: Placement<Message>, count: number) => void;
+
+export class KeyPlacement<Message> {
+  readonly #place: PlaceByKey<Message>;
   /** By topic id, while it has unsettled messages. */
-  readonly #lines = new Map<string, Line>();
+  readonly #lines = new Map<string, Line<Message>>();
   #sends = 0;
 
+  constructor(place: PlaceByKey<Message>) {
+    this.#place = place;
+  }
+
   /** @param count the partitions that the sender knows of */
-  send(topicId: string, count: number, place: PlaceByKey): void {
-    this.#add(topicId, count, { number: (this.#sends += 1), place });
+  send(topicId: string, count: number, message: Message): void {
+    this.#add(topicId, count, (this.#sends += 1), message);
   }
 
-  #add(topicId: string, count: number, send: Send): void {
-    const line = this.#lines.get(topicId) ?? { count, highestCount: count, unsettled: 0, waiting: [] };
-    this.#lines.set(topicId, line);
+  /**
+   * A message that is held for disk space is settled early, and again with its outcome.
+   * @param newCount the topic's count, if the placement's was refused
+   */
+  settle(placement: Placement<Message>, newCount: number | null): void {
+    const { line } = placement;
+    if (placement.isSettled)
+      return newCount === null ? undefined : this.#add(line.topicId, newCount, placement.number, placement.message);
+    placement.isSettled = true;
+    if (newCount !== null) {
+      line.highestCount = Math.max(line.highestCount, newCount);
+      line.waiting.push(placement);
+    }
+    if ((line.unsettled -= 1) > 0) return;
+    if (line.waiting.length === 0) return void this.#lines.delete(line.topicId);
+    const sends = line.waiting.splice(0).sort((left, right) => left.number - right.number);
+    [line.count, line.unsettled] = [line.highestCount, sends.length];
+    for (const { number, message } of sends) this.#place({ number, message, line, isSettled: false }, line.count);
+  }
+
+  #add(topicId: string, count: number, number: number, message: Message): void {
+    let line = this.#lines.get(topicId);
+    if (line === undefined)
+      this.#lines.set(topicId, (line = { topicId, count, highestCount: count, unsettled: 0, waiting: [] }));
     line.highestCount = Math.max(line.highestCount, count);
-    if (line.highestCount > line.count) return void line.waiting.push(send);
+    if (line.highestCount > line.count) return void line.waiting.push({ number, message });
     line.unsettled += 1;
-    this.#place(topicId, line, send);
-  }
-
-  #place(topicId: string, line: Line, send: Send): void {
-    let isSettled = false;
-    send.place(line.count, (newCount) => {
-      if (isSettled) return newCount === null ? undefined : this.#add(topicId, newCount, send);
-      isSettled = true;
-      if (newCount !== null) {
-        line.highestCount = Math.max(line.highestCount, newCount);
-        line.waiting.push(send);
-      }
-      if ((line.unsettled -= 1) > 0) return;
-      if (line.waiting.length === 0) return void this.#lines.delete(topicId);
-      const sends = line.waiting.splice(0).sort((left, right) => left.number - right.number);
-      [line.count, line.unsettled] = [line.highestCount, sends.length];
-      for (const each of sends) this.#place(topicId, line, each);
-    });
+    this.#place({ number, message, line, isSettled: false }, line.count);
   }
 }

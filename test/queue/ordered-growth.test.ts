@@ -79,8 +79,11 @@ it('refuses growth while a full disk holds back messages that the queue has not 
   }));
 
 it('counts a message with two results once, and places it again if the second has a new count', () => {
-  const [placement, calls] = [new KeyPlacement(), []];
-  const send = (name, count) => placement.send('t', count, (among, done) => calls.push({ name, among, done }));
+  const calls = [];
+  const placement = new KeyPlacement((placed, among) =>
+    calls.push({ name: placed.message, among, done: (count) => placement.settle(placed, count) }),
+  );
+  const send = (name, count) => placement.send('t', count, name);
   send('held', 1);
   send('slow', 1);
   calls[0].done(null);

@@ -6,6 +6,7 @@ import { integerOf, isTransient, orderOf, setTopicConfig } from '../../cluster/m
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { KeyPlacement, partitionKey } from '../../message/index.ts';
+import type { Placement } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { MESSAGE_BYTES_MAX } from '../engine/index.ts';
 import { CopyBudget } from './copy-budget.ts';
@@ -71,13 +72,19 @@ function reportingDrops(sender: UnconfirmedSender, resolve: PendingRecord['resol
   };
 }
 
+interface KeyedRecord {
+  readonly topicId: string;
+  readonly key: Uint8Array;
+  readonly record: PendingRecord;
+}
+
 export class Publisher {
   readonly held: HeldPublishes;
   readonly buffer: PublishBuffer;
   readonly copies: CopyBudget;
   readonly #options: PublisherOptions;
   readonly #context: PublisherContext;
-  readonly #placement = new KeyPlacement();
+  readonly #placement = new KeyPlacement<KeyedRecord>((placement, count) => this.#placeByKey(placement, count));
   readonly #topics = new Map<string, TopicPublishers>();
 
   constructor(options: PublisherOptions) {
@@ -137,22 +144,26 @@ export class Publisher {
   }
 
   #addByKey({ id: topicId, partitions }: Topic, key: Uint8Array, record: PendingRecord): void {
-    this.#placement.send(topicId, partitions.length, (count, done) => {
-      const end = (result: Result<MessageId>): void => {
-        done(null);
-        record.resolve(result);
-      };
-      const resolve = (result: Result<MessageId>): void => {
-        if (result.kind === 'ok' || result.partitionCount === undefined) return end(result);
-        const { partitionCount, message } = result;
-        const hasGrown = ({ topicsById }: MetadataImage): boolean =>
-          (topicsById.get(topicId)?.partitions.length ?? Infinity) >= partitionCount;
-        void this.#options
-          .untilApplied(hasGrown, REQUEST_TIMEOUT_MS)
-          .then((isKnown) => (isKnown ? done(partitionCount) : end(queueError('unavailable', message))));
-      };
-      this.of({ topicId, partition: partitionOfKey(key, count) }).add({ ...record, placedAmong: count, resolve });
-    });
+    this.#placement.send(topicId, partitions.length, { topicId, key, record });
+  }
+
+  #placeByKey(placement: Placement<KeyedRecord>, count: number): void {
+    const { topicId, key, record } = placement.message;
+    const done = (newCount: number | null): void => this.#placement.settle(placement, newCount);
+    const end = (result: Result<MessageId>): void => {
+      done(null);
+      record.resolve(result);
+    };
+    const resolve = (result: Result<MessageId>): void => {
+      if (result.kind === 'ok' || result.partitionCount === undefined) return end(result);
+      const { partitionCount, message } = result;
+      const hasGrown = ({ topicsById }: MetadataImage): boolean =>
+        (topicsById.get(topicId)?.partitions.length ?? Infinity) >= partitionCount;
+      void this.#options
+        .untilApplied(hasGrown, REQUEST_TIMEOUT_MS)
+        .then((isKnown) => (isKnown ? done(partitionCount) : end(queueError('unavailable', message))));
+    };
+    this.of({ topicId, partition: partitionOfKey(key, count) }).add({ ...record, placedAmong: count, resolve });
   }
 
   of(target: PartitionRef): PartitionPublisher {
