@@ -22,9 +22,11 @@ import type { IntactBatch, SegmentListener } from './segment-batches.ts';
 
 const BUFFER_BYTES = 1 << 20;
 
-interface DoubtListener extends Pick<SegmentListener, 'onForeign'> {
+interface BatchOptions extends Pick<SegmentListener, 'onForeign'> {
   /** Gets each batch that neither a list nor the journal proves, with the compaction gap before it. */
   readonly onUnproven?: (range: Span) => void;
+  /** Also marks what may be missing before the oldest file. Those records may have been trimmed, which only a leader can tell. */
+  readonly marksPrefix?: boolean;
 }
 
 /** Holds the journal in memory, and no file open. */
@@ -70,7 +72,7 @@ export class DamagedDirectory {
     group: GroupId,
     log: string,
     onSkipped: (bytes: number) => void,
-    { onUnproven, onForeign }: DoubtListener = {},
+    { onUnproven, onForeign, marksPrefix = false }: BatchOptions = {},
   ): AsyncGenerator<StoredBatch> {
     const bases = await this.#bases(log);
     const path = `${this.#logs}/${log}`;
@@ -81,12 +83,12 @@ export class DamagedDirectory {
     const stored = read({ onSkipped, onForeign, onLost: (lost) => lostEnds.set(lost.term, lost.end) });
     const storedTerm = (): Promise<number> => lastTerm(read({ onSkipped: () => undefined }));
     let end: number | undefined = bases[0];
-    let [term, timestamp, isFirst] = [0, -1, true];
+    let [term, timestamp, isPrefixDue] = [0, -1, marksPrefix];
     for await (const { header, bytes, from, isProven } of withJournal(stored, journal?.batches ?? [], storedTerm)) {
       end ??= header.base;
       if (header.base < end || header.term < term) continue;
-      if (isFirst) yield* await this.#lostPrefix(group, log, end, header);
-      [term, isFirst] = [header.term, false];
+      if (isPrefixDue) yield* await this.#lostPrefix(group, log, end, header);
+      [term, isPrefixDue] = [header.term, false];
       // Only a gap that compaction left is too wide for a batch.
       if (from > end && header.base - end <= RELATIVE_MAX) yield hole(end, header.base, term, header.maxTimestamp);
       if (!isProven && !isHoleMark(bytes)) onUnproven?.({ base: Math.max(from, end), end: header.end });

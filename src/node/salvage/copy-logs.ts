@@ -67,7 +67,13 @@ export function persist(log: ReplicaLog, change: Partial<LogChange>): Promise<vo
   return new Promise((done) => log.persist({ ...NO_CHANGE, ...change }, done));
 }
 
-export async function copyLog(source: DamagedDirectory, store: Store, name: LogName): Promise<SalvagedLog> {
+/** @param joinsLeader the copy will follow another replica, which fills or trims what it lacks before its oldest file */
+export async function copyLog(
+  source: DamagedDirectory,
+  store: Store,
+  name: LogName,
+  joinsLeader = false,
+): Promise<SalvagedLog> {
   const [group, directory] = [partitionGroup(name.topicId, name.partition), logDirectoryOf(name)];
   const log = usable(await store.openLog(group, directory, { ...PLAIN_LOG, flush: 'always' }));
   const holes: MissingRange[] = [];
@@ -76,6 +82,7 @@ export async function copyLog(source: DamagedDirectory, store: Store, name: LogN
   const unproven: MissingRange[] = [];
   const foreignFiles: string[] = [];
   const batches = source.batches(group, directory, (count) => (skippedBytes += count), {
+    marksPrefix: joinsLeader,
     onForeign: (path) => foreignFiles.push(path),
     onUnproven: ({ base, end }) => {
       const joined = unproven.at(-1)?.endOffset === base ? unproven.pop() : undefined;

@@ -107,7 +107,10 @@ async function salvage(config: NodeConfig, ports: Ports, request: SalvageRequest
     store.onLogFailure((_group, { reason }) => ports.host.exit(74, reason));
     // Hole marks need format 5.
     await store.setFeatureLevel(Math.max(FeatureLevel.V5, found.featureLevel));
-    for (const name of await logNames(source)) logs.push(await copyLog(source, store, name));
+    for (const name of await logNames(source)) {
+      const replicas = found.topicsById.get(name.topicId)?.partitions[name.partition]?.replicas;
+      logs.push(await copyLog(source, store, name, !newQuorum && replicas?.length !== 1));
+    }
     if (newQuorum && worker === 0) {
       metadata.complete(config.node, logs, (await Promise.all(sources.map(logNames))).flat());
       await foundQuorum(store, metadata.image, ports);

@@ -174,9 +174,7 @@ it('replicates again a salvaged copy that has lost its oldest segment, which as 
   disaster.damage(3);
   const { disk } = cluster.machine(3);
   removeTreeAtRest(disk, '/data/journal');
-  for (const path of disk
-    .paths()
-    .filter((each) => /\/(orders|ledger)-.*\/(0+\.\w+|leader-epoch-checkpoint)$/.test(each)))
+  for (const path of disk.paths().filter((each) => /\/(orders|ledger)-.*\/0+\.\w+$/.test(each)))
     removeAtRest(disk, path);
   await disaster.rescue([1, 2, 3]);
   await disaster.start(1, 2, 3);

@@ -226,6 +226,31 @@ it('records that were trimmed or compacted away leave no hole', async () => {
   expect(logs.map(({ holes }) => holes)).toEqual([[], []]);
 });
 
+it.each([
+  [1, 1],
+  [3, 1],
+  [3, 3],
+])('a trim just before a crash leaves no damage on %i nodes with %i replicas', async (nodes, replicas) => {
+  const cluster = new SimCluster({ seed: 1, nodes, segmentBytes: 200 });
+  await cluster.startAll();
+  const assignments = [cluster.numbers().slice(0, replicas)];
+  const topic = { name: 'orders', partitions: null, replicationFactor: null, assignments, configs: {} };
+  await cluster.wait(new AdminClient(cluster.client('admin')).createTopic(topic));
+  const producer = new Producer(cluster.client('producer'), {});
+  for (const value of VALUES)
+    await cluster.wait(producer.send({ topic: 'orders', key: null, value: Buffer.from(value) }));
+  await cluster.wait(cluster.node(1).store.checkpoint());
+  cluster.replica(1, 'orders', 0).advanceLogStart(4);
+  await cluster.run(500);
+  cluster.kill(1);
+  removeTreeAtRest(cluster.machine(1).disk, '/data/journal');
+  await salvage(cluster, 1, { newQuorum: nodes === 1 });
+  await cluster.startAll();
+  await cluster.run(10_000);
+  const { log } = cluster.replica(1, 'orders', 0).replica;
+  expect([log.logStart, log.integrity.holes]).toEqual([4, []]);
+});
+
 it('segments alone are enough', async () => {
   const cluster = await written(1);
   await stopWithoutJournals(cluster);
