@@ -98,7 +98,7 @@ export class PartitionQueue {
   hasGap = false;
   /** The latest deadline of the records that were sent. Their batches may need all those before them. */
   sentDeadline = -Infinity;
-  readonly pace = new SendPace();
+  readonly pace: SendPace;
   /** Lowered when a batch is split. */
   #bytesMax = Infinity;
   #open: OpenRecord[] = [];
@@ -110,9 +110,11 @@ export class PartitionQueue {
   #nextNumber = 0;
   #nextSequence = 0;
 
-  constructor(topic: string, index: number) {
+  /** @param timeoutMs of a record */
+  constructor(topic: string, index: number, timeoutMs: number) {
     this.topic = topic;
     this.index = index;
+    this.pace = new SendPace(timeoutMs);
   }
 
   get inflight(): number {
@@ -121,6 +123,11 @@ export class PartitionQueue {
 
   get idle(): boolean {
     return this.#open.length + this.#waiting.length + this.#inflight.length === 0;
+  }
+
+  /** Those that are not in flight. */
+  get queuedRecords(): number {
+    return this.#waiting.reduce((count, { records }) => count + records.length, this.#open.length);
   }
 
   /** Something to send. */

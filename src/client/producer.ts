@@ -312,6 +312,7 @@ export class Producer {
     const queue = (unplaced.queue = this.#queueOf(record.topic, index));
     const { key, value, headers = NO_HEADERS, timestamp = this.#client.ports.clock.wallNow() } = record;
     const stamped = { key, value, headers, timestamp, placedAmong };
+    if (queue.idle) queue.pace.onFirstRecord(this.#client.ports.clock.now());
     queue.compressWith(record.compression ?? 'none');
     this.#schedule(queue.push(stamped, size, deadline, this.#options.batchBytesMax, delivered));
   }
@@ -320,7 +321,7 @@ export class Producer {
     const queues = this.#byTopic.get(topic) ?? [];
     const known = queues[index];
     if (known !== undefined) return known;
-    const queue = new PartitionQueue(topic, index);
+    const queue = new PartitionQueue(topic, index, this.#options.deliveryTimeoutMs);
     queues[index] = queue;
     this.#byTopic.set(topic, queues);
     this.#queues.add(queue);
@@ -381,10 +382,10 @@ export class Producer {
   }
 
   #take(queue: PartitionQueue, leader: number, now: number): ProducerBatch | null {
-    const { splitsBatches, deliveryTimeoutMs } = this.#options;
+    const { splitsBatches } = this.#options;
     // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake a refused one.
     const isKnown = queue.acknowledgedAs === this.#identity && now - queue.acknowledgedAt < KNOWN_MS;
-    const recordsMax = this.#isStrict ? queue.pace.recordsMax(deliveryTimeoutMs, now) : Infinity;
+    const recordsMax = this.#isStrict ? queue.pace.recordsMax : Infinity;
     const inflightMax = (splitsBatches && !isKnown) || recordsMax < Infinity ? 1 : this.#options.inflightMax;
     if (recordsMax < Infinity && queue.hasRoom(inflightMax)) {
       this.#withhold(queue, now);
@@ -555,7 +556,10 @@ export class Producer {
     const sent = queue.inflight === 0 ? queue.expireSent(now) : [];
     if (sent.length > 0) {
       const error = this.#timedOut(queue);
-      for (const batch of sent) queue.settle(batch, error);
+      for (const batch of sent) {
+        queue.pace.onExpired(batch.records.length, batch.sentAt, now);
+        queue.settle(batch, error);
+      }
       this.#numbersLost(queue, error);
     }
     this.#expireUnsent(queue, now, reason);
@@ -572,7 +576,7 @@ export class Producer {
   /** An overloaded node would store these records after their callers have timed out, and make all later ones late as well. */
   #withhold(queue: PartitionQueue, now: number): void {
     const { deliveryTimeoutMs } = this.#options;
-    const neededMs = queue.pace.neededMs(deliveryTimeoutMs, now);
+    const neededMs = queue.pace.neededMs(queue.queuedRecords);
     for (const batch of queue.expireUnsent(now + neededMs)) {
       const message =
         `not stored: ${queue.topic}-${queue.index} is slow to acknowledge, and the record had less than ${Math.round(neededMs)} ms ` +

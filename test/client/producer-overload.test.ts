@@ -37,6 +37,47 @@ it('withholds what would be late, says that it is not stored, and keeps the rest
   expect(stored.filter((at) => outcomes[at] === 'acknowledged').length).toBeGreaterThan(0.9 * stored.length);
 });
 
+it.each([
+  ['works off five batches in flight', (records) => 1500 * records],
+  ['is quick now and then', (records, count) => (count > 8 && count % 4 === 0 ? 10 : 700 * records)],
+])('stores nothing late on an overloaded node that %s', async (_, produceMs) => {
+  const { cluster, offer, results } = await rig();
+  await offer(2, 100);
+  let freeAt = 0;
+  cluster.produceMs = (records) => {
+    freeAt = Math.max(freeAt, cluster.world.now()) + produceMs(records, cluster.produces.length);
+    return freeAt - cluster.world.now();
+  };
+  await offer(600, 100);
+  const outcomes = await results();
+  expect(outcomes.some((outcome) => outcome.includes('orders-0 is slow to acknowledge'))).toBe(true);
+  expect(cluster.values(0).filter((at) => outcomes[Number(at)] !== 'acknowledged').length).toBe(0);
+});
+
+it('adapts when an overloaded node becomes so slow that its batches time out', async () => {
+  const { cluster, offer, results } = await rig();
+  await offer(2, 100);
+  cluster.produceMs = (records) => 500 * records;
+  await offer(600, 100);
+  cluster.produceMs = (records) => 4000 * records;
+  await offer(1200, 100);
+  const late = (await results()).slice(1200).filter((outcome) => outcome.includes('not acknowledged'));
+  expect(late.length).toBe(0);
+});
+
+it('sends a burst at once when the overload has ended', async () => {
+  const { cluster, offer, results } = await rig();
+  cluster.produceMs = () => 3000;
+  await offer(3, 3100);
+  cluster.produceMs = () => 0;
+  await cluster.world.runFor(6000);
+  const before = cluster.produces.length;
+  await offer(1, 0);
+  await offer(100, 0);
+  await results();
+  expect(cluster.produces.length - before).toBeLessThan(8);
+});
+
 it('withholds nothing after a single stall', async () => {
   const { cluster, offer, results } = await rig(20_000);
   cluster.produceMs = () => (cluster.produces.length === 3 ? 18_000 : 0);
