@@ -1,10 +1,11 @@
 /** compression.type: the leader compresses anew what came by another codec, and keeps what came by the right one. */
 import { describe, expect, it } from 'vitest';
-import { admitBatch } from '../../src/partition/writes/admission.ts';
+import { admitBatch, admitClientBatch } from '../../src/partition/writes/admission.ts';
 import type { AdmissionRules } from '../../src/partition/writes/admission.ts';
 import { batchCrc, buildBatch, compressedBatch, readBatchHeader, readRecords } from '../../storage/batch/index.ts';
 import type { Compression } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
+import { finish } from '../../storage/index.ts';
 
 const RULES: AdmissionRules = {
   batchBytesMax: 1 << 20,
@@ -93,4 +94,23 @@ describe('a batch', () => {
     const outcome = admitBatch(batch, rules, { internal: false, version: 9 }, 5000);
     expect(outcome).toMatchObject({ kind: 'invalid-record' });
   });
+});
+
+describe.each([200_000, 2_000_000])('a batch of %i bytes', (size) => {
+  it.each(['none', 'gzip', 'snappy', 'lz4', 'zstd'])(
+    'with %s stays whole when its decompressed copy is freed',
+    (from) => {
+      const plain = Buffer.from(
+        buildBatch({ records: [{ key: null, value: Buffer.alloc(size, 'ab'), timestamp: 1000 }] }),
+      );
+      const batch = compressedBatch({ ...readBatchHeader(plain), compression: from }, plain.subarray(61));
+      for (const compression of [undefined, 'none', 'gzip']) {
+        const rules = { ...RULES, batchBytesMax: 4 << 20, segmentBytesMax: 4 << 20, compression };
+        const outcome = finish(admitClientBatch(batch, rules, 9, 5000));
+        expect(
+          plain.subarray(-size - 1, -1).equals(readRecords(outcome.batch, decompressStream, 4e6).records[0].value),
+        ).toBe(true);
+      }
+    },
+  );
 });

@@ -9,6 +9,7 @@ import {
   stampTimestamp,
 } from '../../../storage/batch/index.ts';
 import type { AcceptedBatch, ProduceRules, RefusedBatch } from '../../../storage/batch/index.ts';
+import { freeDecompressed } from '../../../storage/compression/index.ts';
 import type { Compression } from '../../../storage/compression/index.ts';
 import { finish } from '../../../storage/index.ts';
 import type { Steps } from '../../../storage/index.ts';
@@ -115,6 +116,16 @@ export function* admitClientBatch(
   const checked = yield* checkProduceSteps(bytes, produceRules(rules, version, wallNow, stepMs));
   const admitted = stamp(checked, rules, wallNow);
   if (checked.kind === 'refused' || admitted.kind !== 'admitted') return admitted;
+  const result = yield* recompressed(admitted, checked, rules);
+  if (checked.header.compression !== 'none') freeDecompressed(checked.records);
+  return result;
+}
+
+function* recompressed(
+  admitted: Admitted,
+  checked: AcceptedBatch,
+  rules: AdmissionRules,
+): Steps<Admitted | PartitionRefusal> {
   const { compression } = rules;
   if (compression === undefined || compression === checked.header.compression) return admitted;
   const header = { ...readBatchHeader(admitted.batch), compression };
