@@ -11,6 +11,7 @@ import type { Sendable, WorkBudget } from '../../storage/index.ts';
 import { ChunkBuffer } from '../platform/bytes/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
 import type { Principal, Security } from '../security/index.ts';
+import { BlockedReads } from './blocked-reads.ts';
 import type { ConnectionInfo, ListenerPort } from './connections.ts';
 import { ClientWork } from './client-work.ts';
 import { GONE_MS, GoneDeadline } from './gone-deadline.ts';
@@ -101,6 +102,7 @@ export class ClientConnection implements ConnectionInfo {
   readonly account: RequestAccount;
   /** Its claim on the event loop. */
   readonly budget: WorkBudget;
+  readonly blockedReads: BlockedReads;
   clientName = '';
   /** The connection's quotas, once it has any. The time of the read loop is charged to them. */
   meter: { readonly isWaiting: boolean; readonly waitsForBuffer?: boolean; timed?(work: () => void): void } | null =
@@ -135,7 +137,6 @@ export class ClientConnection implements ConnectionInfo {
   #isWaiting = false;
   #isYielding = false;
   #isSettling = false;
-  #isOutOfMemory = false;
   #isStreamPaused = false;
   #isPaused = false;
   #resumedAt = -Infinity;
@@ -156,6 +157,7 @@ export class ClientConnection implements ConnectionInfo {
     this.remote = socket.remote;
     this.limits = { ...options.limits };
     this.budget = Scheduler.of(clock).client();
+    this.blockedReads = new BlockedReads(clock);
     this.connectedAt = clock.wallNow();
     this.activeAt = this.#openedAt = clock.now();
     this.login = new ClientLogin(security, socket, (message) => this.#onLoginEnded(message));
@@ -260,8 +262,8 @@ export class ClientConnection implements ConnectionInfo {
       readTarget: () => this.#readTarget(),
       onLeftover: (chunk) => {
         this.#onData(chunk);
-        if (this.#isOutOfMemory) this.reportDrop('the request buffer is full');
-        return !this.#isOutOfMemory;
+        if (this.blockedReads.isBlocked) this.reportDrop('the request buffer is full');
+        return !this.blockedReads.isBlocked;
       },
       onDrain: () => this.#onDrain(),
       onClose: (reason) => this.#onSocketClosed(reason),
@@ -617,8 +619,8 @@ export class ClientConnection implements ConnectionInfo {
       if (isPaused) this.#socket.pause();
       else this.#resumeReading();
     }
-    if (isOutOfMemory === this.#isOutOfMemory) return;
-    this.#isOutOfMemory = isOutOfMemory;
+    if (isOutOfMemory === this.blockedReads.isBlocked) return;
+    this.blockedReads.set(isOutOfMemory);
     this.#session.onBlocked?.(isOutOfMemory);
   }
 

@@ -6,6 +6,7 @@
  * - Large and ordinary requests have separate pools, and a connection that holds almost nothing is always read.
  * - A pool full of partial requests would never drain, so one connection at a time may overdraw it to finish its request.
  *   Clients take turns at that, so one with many connections does not keep the others waiting.
+ * - A watched connection is read a little beyond the limit, because its memory is freed if its client turns out to have closed.
  * - While others wait, connections that hold memory without making progress are closed.
  */
 import { millis } from '../../raft/index.ts';
@@ -16,6 +17,8 @@ const LARGE_BYTES = 2 << 20;
 const FREE_BYTES = 64 << 10;
 /** What a connection can buffer before a pause takes effect: the free bytes and one more read. */
 export const UNPAUSED_BYTES = 2 * FREE_BYTES;
+/** Of its pool's limit, up to which a watched connection is read. What the paused ones hold in any case comes on top. */
+const WATCHED_SHARE = 1.5;
 /** Progress is receiving this many bytes, or starting or finishing a request. */
 const PROGRESS_BYTES = 256 << 10;
 const STALLED_CHECKS = 3;
@@ -60,7 +63,8 @@ class Pool {
   }
 
   admits(account: RequestAccount): boolean {
-    return this.bytes < this.max || account.bytes < FREE_BYTES || this.overdrawnBy === account;
+    if (this.bytes < this.max || account.bytes < FREE_BYTES || this.overdrawnBy === account) return true;
+    return account.isWatched && this.bytes < WATCHED_SHARE * this.max + this.waiting.size * UNPAUSED_BYTES;
   }
 
   /** Call when memory was released or a connection started to wait. */
@@ -144,6 +148,8 @@ export class RequestAccount {
   progressAt = 0;
   /** Its owner's, when it last had to wait. */
   client = '';
+  /** The node needs to know whether its client has closed, which shows only behind the bytes that it has sent. */
+  isWatched = false;
 
   constructor(memory: RequestMemory, owner: RequestOwner) {
     this.#memory = memory;
@@ -168,7 +174,8 @@ export class RequestAccount {
   /** False: the pool is full, and what is buffered already must wait too, because it grows when it is decoded. */
   get mayDecode(): boolean {
     const pool = this.#largeBytes > 0 ? this.#memory.large : this.#pool;
-    return this.bytes - this.partialBytes < FREE_BYTES || pool.bytes < pool.max || this.#pool.overdrawnBy === this;
+    if (this.bytes - this.partialBytes < FREE_BYTES || pool.bytes < pool.max) return true;
+    return this.#pool.overdrawnBy === this || (this.isWatched && pool.admits(this));
   }
 
   /** `bytes` of a request of `size` are buffered. False: stop reading until `resume` is called. */

@@ -9,7 +9,6 @@
 import { Scheduler } from '../../../../storage/index.ts';
 import type { Steps, WorkBudget } from '../../../../storage/index.ts';
 import type { Partition, PartitionRefusal, SequencedBatch } from '../../../partition/index.ts';
-import { sleep } from '../../../platform/ports/index.ts';
 import { waitedMsOf } from '../server/index.ts';
 import type { RequestContext, SendBacklog } from '../server/index.ts';
 import type { BrokerView } from './broker-view.ts';
@@ -43,15 +42,20 @@ const REPLACED = {
   reason: 'the node is overloaded, and the producer of this batch has continued on another connection',
 } as const;
 
-/** The request whose timeout has made the client close. Null while it is connected, and if it has sent and left. */
-function timedOutRequest({ sends: { left } }: SendBacklog): SendBacklog | null {
-  return left !== null && left.openMs >= left.oldest.timeoutMs * LEFT_SHARE ? left.oldest : null;
+/**
+ * The request whose timeout has made the client close. Null while it is connected, and if it has sent and left. Where the time of the
+ * close is in doubt, a client that has connected again has not left.
+ */
+function timedOutRequest({ sends: { left, hasReconnected } }: SendBacklog): SendBacklog | null {
+  if (left === null) return null;
+  const openMs = hasReconnected ? left.openMsMax : left.openMsMin;
+  return openMs >= left.oldest.timeoutMs * LEFT_SHARE ? left.oldest : null;
 }
 
 function isAbandoned({ broker, context }: Send, backlog: SendBacklog): boolean {
   if (context.isGone?.() !== true) return false;
   const oldest = timedOutRequest(backlog);
-  if (oldest !== null && broker.clock.now() - oldest.receivedAt >= oldest.timeoutMs) return true;
+  if (oldest !== null && broker.clock.now() - oldest.arrivedAfter >= oldest.timeoutMs) return true;
   return waitedMsOf(backlog) > ABANDONED_MS;
 }
 
@@ -61,7 +65,7 @@ export function refuseOverload(send: Send): PartitionRefusal | null {
   if (backlog === undefined || !send.isRetried) return null;
   const { sends } = backlog;
   if (!sends.areStopped && !isAbandoned(send, backlog)) return null;
-  if (!sends.areStopped) sends.stop(ABANDONED.reason);
+  if (!sends.areStopped) sends.stop(ABANDONED.reason, timedOutRequest(backlog)?.timeoutMs ?? null);
   Scheduler.of(send.broker.clock).stats.refused += 1;
   return ABANDONED;
 }
@@ -83,14 +87,19 @@ export function isStaleCopy({ context }: Send, partition: Partition, batch: Sequ
 /**
  * How long a batch stands back for younger ones. Under lasting overload most requests get their turn close to their timeout, when the
  * response would be late and the close has not been seen yet. Such a batch waits until it is clear whether its client stays.
+ * So does an overdue one whose socket has not been read.
  */
 function holdMsOf({ broker, context }: Send): number {
   const { backlog } = context;
-  if (backlog === undefined || backlog.sends.isPatient || waitedMsOf(backlog) < backlog.timeoutMs / 2) return 0;
+  if (backlog === undefined || backlog.sends.isPatient) return 0;
+  const { mayHaveClosed } = backlog.sends;
+  if (!mayHaveClosed && waitedMsOf(backlog) < backlog.timeoutMs / 2) return 0;
   if (context.isGone?.() === true && timedOutRequest(backlog) === null) return 0;
   const marginMs = Math.min(backlog.timeoutMs * CLOSE_MARGIN.share, CLOSE_MARGIN.msMax);
-  const leftMs = backlog.receivedAt + backlog.timeoutMs - broker.clock.now();
-  return Math.abs(leftMs) < marginMs ? Math.ceil(leftMs + marginMs) : 0;
+  const leftMs = backlog.arrivedAfter + backlog.timeoutMs - broker.clock.now();
+  if (leftMs >= marginMs) return 0;
+  if (context.isGone?.() === true) return Math.max(0, Math.ceil(leftMs) + 1);
+  return Math.max(0, Math.ceil(marginMs + (mayHaveClosed ? Math.max(0, leftMs) : leftMs)));
 }
 
 /** A node that is short of memory does not read its sockets, so this is often the first sign that a client has timed out. */
@@ -127,8 +136,7 @@ export function unlessOverloaded<Result extends { readonly kind: string }>(
   validate: () => Steps<Result>,
 ): Result | PartitionRefusal | Promise<Result | PartitionRefusal> {
   const afterHold = async ({ ms }: Held): Promise<Result | PartitionRefusal> => {
-    await sleep(send.broker.clock, ms);
-    if (send.context.backlog !== undefined) send.context.backlog.sends.isPatient = true;
+    await send.context.backlog?.sends.watch(ms);
     return unlessOverloaded(send, validate);
   };
   const finish = (result: Result | PartitionRefusal | Held): ReturnType<typeof unlessOverloaded<Result>> =>

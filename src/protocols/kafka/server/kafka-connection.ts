@@ -30,12 +30,13 @@ import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
+import type { KnownClients } from './known-clients.ts';
 import { failureOf, LeftRequests, runsAfterDisconnect, settlesMessages } from './left-requests.ts';
 import type { LeftRequestsByClient } from './left-requests.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
 import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
-import { waitedMsOf } from './send-backlog.ts';
-import type { ConnectionSends, SendBacklog } from './send-backlog.ts';
+import { ConnectionSends, waitedMsOf } from './send-backlog.ts';
+import type { SendBacklog } from './send-backlog.ts';
 
 export interface RequestLimits {
   /** Largest request, without its size field (Kafka: socket.request.max.bytes). */
@@ -53,6 +54,7 @@ export interface ConnectionOptions {
   readonly clock: Clock;
   readonly latency: Map<string, LatencyHistogram>;
   readonly leftRequests: LeftRequestsByClient;
+  readonly clients: KnownClients;
 }
 
 /** A request from its arrival until its response is written. */
@@ -125,6 +127,7 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #throttle: ConnectionThrottle;
   readonly #sends: ConnectionSends;
   #closed = false;
+  #isHandshakeHeld = false;
   #left: LeftRequests<Turn> | null = null;
   /** Set while the locks of this client's lost consumers wait for this connection to get as far as `turn`. */
   #awaited: { readonly turn: Turn; readonly resolve: () => void } | null = null;
@@ -146,16 +149,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#budget.isOverdue = this.#isOverdue;
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
-    this.#sends = {
-      connectionId: connection.id,
-      left: null,
-      isPatient: false,
-      areStopped: false,
-      stop: (reason: string): void => {
-        this.#sends.areStopped = true;
-        connection.reportDrop(reason);
-      },
-    };
+    this.#sends = new ConnectionSends(connection, options.clock);
   }
 
   isBusy(): boolean {
@@ -248,7 +242,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#closed = true;
     this.#throttle.close();
     const oldest = this.#turns.find(({ context }) => context.backlog !== undefined)?.context.backlog;
-    if (oldest !== undefined) this.#sends.left = { oldest, openMs: this.#connection.openMsSince(oldest.receivedAt) };
+    if (oldest !== undefined) this.#sends.onClose(oldest);
     for (const turn of this.#turns.splice(0)) {
       const { name } = turn.handler.api.schema;
       const isWanted = hasLeft && turn.result === null && runsAfterDisconnect(turn.handler);
@@ -336,18 +330,24 @@ export class KafkaConnection implements Session<Buffer> {
     const { clientId, bodyAt } = readRequestHeader(frame, schema);
     const read = (): unknown => codec.decodeRequest(schema, apiVersion, frame, bodyAt);
     this.#connection.clientName = clientId;
+    if (this.#sends.client === null) this.#onFirstRequest(apiKey, clientId);
     const memory = hold(frame);
     // Other requests may be parked for long, and must not keep their frame alive.
     const context =
       apiKey === PRODUCE_KEY
-        ? this.#contextOf(apiVersion, clientId, memory, this.#newBacklog())
+        ? this.#contextOf(apiVersion, clientId, memory, this.#sends.newBacklog())
         : this.#contextOf(apiVersion, clientId);
     this.#queue(handler, correlationId, context, frame.length, read);
   }
 
-  #newBacklog(): SendBacklog {
-    const { budget, receivedAt } = this.#connection;
-    return { budget, waitedMsBefore: budget.waitedMs, receivedAt, timeoutMs: Infinity, sends: this.#sends };
+  #onFirstRequest(apiKey: number, clientId: string): void {
+    this.#sends.client = this.#options.clients.connect(this.#session.caller.host, clientId, this.#connection.id);
+    const wait = apiKey === API_VERSIONS_KEY ? this.#sends.handshakeWait() : null;
+    this.#isHandshakeHeld = wait !== null;
+    void wait?.then(() => {
+      this.#isHandshakeHeld = false;
+      this.#resume();
+    });
   }
 
   #queue(
@@ -398,7 +398,7 @@ export class KafkaConnection implements Session<Buffer> {
     if (this.#closed) return this.#left?.advance();
     const first = this.#turns[0];
     // Turns start in order: when the last has started, all have.
-    if (first === undefined || this.#turns.at(-1)?.started === true) return;
+    if (first === undefined || this.#turns.at(-1)?.started === true || this.#isHandshakeHeld) return;
     for (const turn of [...this.#turns]) {
       const sideBySide = first.handler.pipelined && turn.handler === first.handler;
       if (turn !== first && !sideBySide) return;
