@@ -5,6 +5,8 @@ import { REQUEST } from '../../../src/protocols/rocketmq/remoting/codes.ts';
 import { AmqpClient } from '../../wire/amqp-client.ts';
 import {
   BeanstalkClient,
+  GRPC_PORT,
+  GrpcClient,
   HttpClient,
   OpenWireClient,
   putCommand,
@@ -102,6 +104,12 @@ export const LEAKS: Readonly<Record<string, Leak>> = {
     () => new RemotingClient(),
     'rocketmq',
     (client, topic) => client.call(REQUEST.createTopic, { topic, readQueueNums: 1, writeQueueNums: 1, perm: 6 }),
+  ),
+  grpc: over(
+    () => new GrpcClient(),
+    'rocketmq.grpc',
+    (client, name) =>
+      client.call('QueryRoute', { topic: { name }, endpoints: { addresses: [{ host: 'node1', port: GRPC_PORT }] } }),
   ),
   'group-configs': over(
     () => new RemotingClient(),

@@ -55,7 +55,7 @@ async function commitKept(context: ScenarioContext, user: User): Promise<void> {
 }
 
 export const leaks: Scenario = {
-  protocols: ['amqp', 'stomp', 'openwire', 'beanstalk', 'rocketmq'],
+  protocols: ['amqp', 'stomp', 'openwire', 'beanstalk', 'rocketmq', 'rocketmq.grpc'],
   settings: ['amqp.guest.loopback.only=false', 'offsets.topic.num.partitions=6'],
   oldSpaceBytes: 36 << 20,
   async start(context) {
