@@ -271,7 +271,7 @@ function afterStart(config: NodeConfig, real: RealPorts): void {
     AFTER_START,
     () =>
       void real.log.load().then(() => {
-        keepHeapRoom(memoryBudget(config, host).heapRoom, real.network, clock, processHeap(log));
+        keepHeapRoom(memoryBudget(config, host), real.network, clock, processHeap(log));
         optimizeEarly(real.network, clock);
       }),
   );

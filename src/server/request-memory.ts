@@ -14,9 +14,11 @@ import type { Clock } from '../../storage/index.ts';
 
 /** Clients send requests of up to 1 MiB by default. */
 const LARGE_BYTES = 2 << 20;
-const FREE_BYTES = 64 << 10;
+const READ_BYTES = 64 << 10;
+/** Less than one read, so that a connection with much to send gets no second one. */
+const FREE_BYTES = 32 << 10;
 /** What a connection can buffer before a pause takes effect: the free bytes and one more read. */
-export const UNPAUSED_BYTES = 2 * FREE_BYTES;
+export const UNPAUSED_BYTES = FREE_BYTES + READ_BYTES;
 /** Of its pool's limit, up to which a watched connection is read. What the paused ones hold in any case comes on top. */
 const WATCHED_SHARE = 1.5;
 /** Progress is receiving this many bytes, or starting or finishing a request. */
@@ -202,7 +204,7 @@ export class RequestAccount {
   /** Whether the missing `bytes` of the request being received may be allocated now. They count until it is complete. */
   allocateAhead(bytes: number): boolean {
     const pool = this.#pool;
-    if (bytes < FREE_BYTES || pool.bytes + pool.aheadBytes + bytes > pool.max / 2) return false;
+    if (bytes < READ_BYTES || pool.bytes + pool.aheadBytes + bytes > pool.max / 2) return false;
     this.#dropAhead();
     this.#ahead = { pool, bytes };
     pool.aheadBytes += bytes;

@@ -37,6 +37,8 @@ const FORCED_COLLECTION_BYTES_MAX = 64 << 20;
  * stops growing at a share of the room.
  */
 const YOUNG = { roomBytesMin: 64 << 20, share: 1 / 4 };
+/** Above this share of the memory budget, free pages are returned during a stream too. Buffers of many sizes leave many of them. */
+const CROWDED_SHARE = 3 / 4;
 
 /** V8's `--heap-growing-percent` for a heap of so many bytes. */
 export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): number {
@@ -45,6 +47,8 @@ export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): n
 
 export interface Heap {
   usedBytes(): number;
+  /** Of the whole process. */
+  residentBytes(): number;
   setGrowingPercent(percent: number): void;
   /** Lets the young generation grow only if it is smaller than `bytes` now. */
   limitYoung(bytes: number): void;
@@ -60,6 +64,7 @@ export function processHeap(log: LogSink): Heap {
   let mayYoungGrow = true;
   return {
     usedBytes: () => getHeapStatistics().used_heap_size,
+    residentBytes: () => process.memoryUsage.rss(),
     setGrowingPercent: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
     limitYoung(bytes) {
       const size = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')?.space_size ?? 0;
@@ -73,8 +78,13 @@ export function processHeap(log: LogSink): Heap {
   };
 }
 
-/** Gives the heap `roomBytes` of room during streams, and takes it back after them. Keeps no process alive. */
-export function keepHeapRoom(roomBytes: number, network: Arrivals, clock: Clock, heap: Heap): void {
+/** Gives the heap its room during streams, and takes it back after them. Keeps no process alive. */
+export function keepHeapRoom(
+  { heapRoom: roomBytes, total }: { readonly heapRoom: number; readonly total: number },
+  network: Arrivals,
+  clock: Clock,
+  heap: Heap,
+): void {
   let isStreaming = false;
   let streamedAt = -Infinity;
   let isReleaseDue = false;
@@ -87,7 +97,7 @@ export function keepHeapRoom(roomBytes: number, network: Arrivals, clock: Clock,
   const check = (): void => {
     clock.setTimer(CHECK_INTERVAL, check, 'aligned');
     // V8 frees the buffers on another thread, after the collection.
-    if (isReleaseDue) heap.release();
+    if (isReleaseDue || (isStreaming && heap.residentBytes() > CROWDED_SHARE * total)) heap.release();
     const hasEnded = isStreaming && clock.now() - streamedAt >= CALM_AFTER_MS;
     isReleaseDue = hasEnded;
     if (hasEnded) isStreaming = false;

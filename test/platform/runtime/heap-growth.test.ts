@@ -29,17 +29,24 @@ async function heapEvents(
   usedMib: number,
   pausesMs: readonly number[],
   roomMib = 128,
+  residentMib = 100,
 ): Promise<readonly (number | string)[]> {
   const clock = new TestClock();
   const events: (number | string)[] = [];
   let arrive = (): void => undefined;
-  keepHeapRoom(roomMib * MIB, { afterReceiving: (_bytes, arrived) => (arrive = arrived) }, clock, {
-    usedBytes: () => usedMib * MIB,
-    setGrowingPercent: (percent) => events.push(percent),
-    limitYoung: (bytes) => events.push(`young ${bytes / MIB}`),
-    release: () => events.push('release'),
-    collect: () => events.push('collect'),
-  });
+  keepHeapRoom(
+    { heapRoom: roomMib * MIB, total: 8 * roomMib * MIB },
+    { afterReceiving: (_bytes, arrived) => (arrive = arrived) },
+    clock,
+    {
+      usedBytes: () => usedMib * MIB,
+      residentBytes: () => residentMib * MIB,
+      setGrowingPercent: (percent) => events.push(percent),
+      limitYoung: (bytes) => events.push(`young ${bytes / MIB}`),
+      release: () => events.push('release'),
+      collect: () => events.push('collect'),
+    },
+  );
   for (const pause of pausesMs) {
     await clock.advance(pause);
     arrive();
@@ -51,6 +58,13 @@ async function heapEvents(
 it('gives a stream its room, and takes it back once when the stream has ended', async () => {
   const stream = [30_000, ...Array.from({ length: 20 }, () => 500)];
   expect(await heapEvents(16, stream)).toEqual([300, 800, 300, 'collect', 'release']);
+});
+
+it('returns free pages during a stream while the process is close to its budget', async () => {
+  const stream = [30_000, ...Array.from({ length: 20 }, () => 500)];
+  const releases = async (residentMib) =>
+    (await heapEvents(16, stream, 128, residentMib)).filter((event) => event === 'release').length;
+  expect([await releases(700), await releases(800)]).toEqual([1, 8]);
 });
 
 it('gives light traffic no more room', async () => {
