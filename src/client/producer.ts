@@ -387,7 +387,7 @@ export class Producer {
     const isKnown = queue.acknowledgedAs === this.#identity && now - queue.acknowledgedAt < KNOWN_MS;
     const recordsMax = this.#isStrict ? queue.pace.recordsMax : Infinity;
     const inflightMax = (splitsBatches && !isKnown) || recordsMax < Infinity ? 1 : this.#options.inflightMax;
-    if (recordsMax < Infinity && queue.hasRoom(inflightMax)) {
+    if (this.#isStrict && queue.pace.isOverloaded && queue.hasRoom(inflightMax)) {
       this.#withhold(queue, now);
       queue.limitNext(recordsMax);
     }

@@ -85,6 +85,27 @@ it('withholds nothing after a single stall', async () => {
   expect(new Set(await results())).toEqual(new Set(['acknowledged']));
 });
 
+it.each([0, 1, 2, 3, 4])('withholds nothing after a stall that begins with batch %i of a round trip', async (batch) => {
+  const { cluster, offer, results } = await rig(10_000);
+  let endsAt = 0;
+  cluster.produceMs = () => {
+    if (cluster.produces.length === 50 + batch) endsAt = cluster.world.now() + 6000;
+    return Math.max(20, endsAt - cluster.world.now());
+  };
+  await offer(1600, 5);
+  expect(new Set(await results())).toEqual(new Set(['acknowledged']));
+});
+
+it.each([
+  ['two stalls in a row', 30_000, (count) => ({ 50: 1500, 55: 12_000 })[count] ?? 20],
+  ['a lasting rise of the latency', 5000, (count) => (count < 50 ? 20 : 1400)],
+])('withholds nothing after %s', async (_, timeoutMs, latencyMs) => {
+  const { cluster, offer, results } = await rig(timeoutMs);
+  cluster.produceMs = () => latencyMs(cluster.produces.length);
+  await offer(1600, 10);
+  expect(new Set(await results())).toEqual(new Set(['acknowledged']));
+});
+
 it('lets its batches grow when the latency does not depend on their size', async () => {
   const { cluster, offer, results } = await rig();
   cluster.produceMs = () => 3000;
