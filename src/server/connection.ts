@@ -261,6 +261,7 @@ export class ClientConnection implements ConnectionInfo {
       onData: (chunk) => this.#onData(chunk),
       readTarget: () => this.#readTarget(),
       onLeftover: (chunk) => {
+        this.account.isWatched = true;
         this.#onData(chunk);
         if (this.blockedReads.isBlocked) this.reportDrop('the request buffer is full');
         return !this.blockedReads.isBlocked;

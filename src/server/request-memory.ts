@@ -6,7 +6,7 @@
  * - Large and ordinary requests have separate pools, and a connection that holds almost nothing is always read.
  * - A pool full of partial requests would never drain, so one connection at a time may overdraw it to finish its request.
  *   Clients take turns at that, so one with many connections does not keep the others waiting.
- * - A watched connection is read a little beyond the limit, because its memory is freed if its client turns out to have closed.
+ * - A watched connection is read a little beyond the limit, to see its close or to keep what its client has left behind.
  * - While others wait, connections that hold memory without making progress are closed.
  */
 import { millis } from '../../raft/index.ts';
@@ -150,7 +150,7 @@ export class RequestAccount {
   progressAt = 0;
   /** Its owner's, when it last had to wait. */
   client = '';
-  /** The node needs to know whether its client has closed, which shows only behind the bytes that it has sent. */
+  /** Its client has closed, or may have: a close shows only behind the bytes that it has sent. */
   isWatched = false;
 
   constructor(memory: RequestMemory, owner: RequestOwner) {

@@ -315,16 +315,16 @@ it('closes and refuses connections while the node is fenced', () => {
   expect([client.events, connect().socket.closed, listener.stats.refused]).toEqual([['shutdown'], 'destroyed', 1]);
 });
 
-it('takes what a broken connection had received, as far as the request memory goes', () => {
+it('takes what a broken connection had received, up to half of its pool beyond the limit', () => {
   const { connect } = node({ memory: { requests: 1024 * KIB } });
   const client = connect();
   client.mayStart = false;
   const chunk = Buffer.from(`${'x'.repeat(200 * KIB)}\n`);
-  expect([1, 2, 3, 4].map(() => client.handler.onLeftover(chunk))).toEqual([true, true, true, false]);
+  expect([1, 2, 3, 4, 5].map(() => client.handler.onLeftover(chunk))).toEqual([true, true, true, true, false]);
   client.handler.onClose('reset');
   client.mayStart = true;
   client.connection.advance();
-  expect(client.started).toHaveLength(4);
+  expect(client.started).toHaveLength(5);
 });
 
 it.each([

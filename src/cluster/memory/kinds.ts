@@ -92,7 +92,7 @@ export const STATE_KINDS = {
     remedy: 'delete unused schedules',
   },
   routing: {
-    label: 'exchanges, bindings and policies',
+    label: 'exchanges, bindings, policies and AMQP queues',
     share: 0.05,
     // For each byte of `RoutingTable.bytes`.
     costs: { tableByte: 12 },

@@ -44,11 +44,12 @@ const REPLACED = {
 
 /**
  * The request whose timeout has made the client close. Null while it is connected, and if it has sent and left. Where the time of the
- * close is in doubt, a client that has connected again has not left.
+ * close is in doubt, only a client that is known to time out has not left.
  */
-function timedOutRequest({ sends: { left, hasReconnected } }: SendBacklog): SendBacklog | null {
+function timedOutRequest({ sends }: SendBacklog): SendBacklog | null {
+  const { left } = sends;
   if (left === null) return null;
-  const openMs = hasReconnected ? left.openMsMax : left.openMsMin;
+  const openMs = sends.recentTimeoutMs === null ? left.openMsMin : left.openMsMax;
   return openMs >= left.oldest.timeoutMs * LEFT_SHARE ? left.oldest : null;
 }
 

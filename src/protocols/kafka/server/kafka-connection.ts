@@ -30,13 +30,13 @@ import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
-import type { KnownClients } from './known-clients.ts';
 import { failureOf, LeftRequests, runsAfterDisconnect, settlesMessages } from './left-requests.ts';
 import type { LeftRequestsByClient } from './left-requests.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
 import { isLedElsewhere, isRetriedInPlace } from './retried-in-place.ts';
 import { ConnectionSends, waitedMsOf } from './send-backlog.ts';
 import type { SendBacklog } from './send-backlog.ts';
+import type { TimedOutClients } from './timed-out-clients.ts';
 
 export interface RequestLimits {
   /** Largest request, without its size field (Kafka: socket.request.max.bytes). */
@@ -54,7 +54,7 @@ export interface ConnectionOptions {
   readonly clock: Clock;
   readonly latency: Map<string, LatencyHistogram>;
   readonly leftRequests: LeftRequestsByClient;
-  readonly clients: KnownClients;
+  readonly timedOut: TimedOutClients;
 }
 
 /** A request from its arrival until its response is written. */
@@ -127,6 +127,7 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #throttle: ConnectionThrottle;
   readonly #sends: ConnectionSends;
   #closed = false;
+  #isNew = true;
   #isHandshakeHeld = false;
   #left: LeftRequests<Turn> | null = null;
   /** Set while the locks of this client's lost consumers wait for this connection to get as far as `turn`. */
@@ -149,7 +150,7 @@ export class KafkaConnection implements Session<Buffer> {
     this.#budget.isOverdue = this.#isOverdue;
     this.#account = connection.account;
     this.#throttle = connection.meter = throttle;
-    this.#sends = new ConnectionSends(connection, options.clock);
+    this.#sends = new ConnectionSends(connection, options.timedOut, options.clock);
   }
 
   isBusy(): boolean {
@@ -330,7 +331,8 @@ export class KafkaConnection implements Session<Buffer> {
     const { clientId, bodyAt } = readRequestHeader(frame, schema);
     const read = (): unknown => codec.decodeRequest(schema, apiVersion, frame, bodyAt);
     this.#connection.clientName = clientId;
-    if (this.#sends.client === null) this.#onFirstRequest(apiKey, clientId);
+    if (this.#isNew && apiKey === API_VERSIONS_KEY) this.#holdHandshake();
+    this.#isNew = false;
     const memory = hold(frame);
     // Other requests may be parked for long, and must not keep their frame alive.
     const context =
@@ -340,9 +342,8 @@ export class KafkaConnection implements Session<Buffer> {
     this.#queue(handler, correlationId, context, frame.length, read);
   }
 
-  #onFirstRequest(apiKey: number, clientId: string): void {
-    this.#sends.client = this.#options.clients.connect(this.#session.caller.host, clientId, this.#connection.id);
-    const wait = apiKey === API_VERSIONS_KEY ? this.#sends.handshakeWait() : null;
+  #holdHandshake(): void {
+    const wait = this.#sends.handshakeWait();
     this.#isHandshakeHeld = wait !== null;
     void wait?.then(() => {
       this.#isHandshakeHeld = false;

@@ -6,9 +6,9 @@ import type { RelayedClient } from '../../index.ts';
 import type { ApiHandler, ListenerIdentity } from './api-handler.ts';
 import { KafkaConnection } from './kafka-connection.ts';
 import type { RequestLimits } from './kafka-connection.ts';
-import { KnownClients } from './known-clients.ts';
 import { serveOnce } from './relayed-request.ts';
 import { LeftRequestsByClient } from './left-requests.ts';
+import { TimedOutClients } from './timed-out-clients.ts';
 
 export interface KafkaServerOptions {
   readonly listeners: readonly (ListenerIdentity & ListenerPort)[];
@@ -33,7 +33,7 @@ export class KafkaServer {
       clock: clients.clock,
       latency: this.latency,
       leftRequests: new LeftRequestsByClient(clients.requests.bytesMax),
-      clients: new KnownClients(),
+      timedOut: new TimedOutClients(clients.clock),
     };
     this.#listener = clients.listener({
       protocol: 'kafka',

@@ -3,12 +3,10 @@ import type { WorkBudget } from '../../../../storage/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import type { ClientConnection } from '../../../server/index.ts';
-import type { KnownClient } from './known-clients.ts';
+import type { TimedOutClients } from './timed-out-clients.ts';
 
-/** A client that has timed out within this time is let back in slowly. */
-const TIMED_OUT_MS = 5000;
-/** Its handshake waits for at most this share of its timeout, which applies to the handshake too, and this long. */
-const HANDSHAKE_WAIT = { share: 3 / 4, msMax: 2000, stepMs: 100 };
+/** A handshake waits for at most this share of its client's timeout, and this long: kafkajs gives it 1 s. */
+const HANDSHAKE_WAIT = { share: 3 / 4, msMax: 750, stepMs: 100 };
 
 export interface SendBacklog {
   /** The connection's, and its `waitedMs` when the request arrived. */
@@ -32,19 +30,19 @@ interface Left {
 
 /** Shared by the produce requests of one connection. */
 export class ConnectionSends {
-  /** Set from its first request on. */
-  client: KnownClient | null = null;
   left: Left | null = null;
   /** It has stayed open beyond a request's timeout, so its client's own timeout is longer. */
   isPatient = false;
   /** Once they are stopped, the connection's remaining batches are dropped. */
   areStopped = false;
   readonly #connection: ClientConnection;
+  readonly #timedOut: TimedOutClients;
   readonly #clock: Clock;
   #watchers: Set<() => void> | null = null;
 
-  constructor(connection: ClientConnection, clock: Clock) {
+  constructor(connection: ClientConnection, timedOut: TimedOutClients, clock: Clock) {
     this.#connection = connection;
+    this.#timedOut = timedOut;
     this.#clock = clock;
   }
 
@@ -53,8 +51,9 @@ export class ConnectionSends {
     return this.#connection.id;
   }
 
-  get hasReconnected(): boolean {
-    return this.client !== null && this.client.latestConnectionId > this.connectionId;
+  /** Set if its client has recently timed out, on any connection. */
+  get recentTimeoutMs(): number | null {
+    return this.#timedOut.timeoutMsOf(this.#connection.login.caller.host, this.#connection.clientName);
   }
 
   /** It is open, as far as the node knows, but a close may be waiting in the socket. */
@@ -79,7 +78,8 @@ export class ConnectionSends {
   /** @param timeoutMs of the request that its client has given up; null if it has only sent and left */
   stop(reason: string, timeoutMs: number | null): void {
     this.areStopped = true;
-    if (this.client !== null && timeoutMs !== null) this.client.timedOut = { at: this.#clock.now(), timeoutMs };
+    if (timeoutMs !== null)
+      this.#timedOut.add(this.#connection.login.caller.host, this.#connection.clientName, timeoutMs);
     this.#connection.reportDrop(reason);
   }
 
@@ -100,9 +100,9 @@ export class ConnectionSends {
    * read them only to drop them once more. Null: its handshake need not wait.
    */
   handshakeWait(): Promise<void> | null {
-    const timedOut = this.client?.timedOut ?? null;
-    if (timedOut === null || this.#clock.now() - timedOut.at > TIMED_OUT_MS || !this.#isNodeBusy) return null;
-    const waitMs = Math.min(HANDSHAKE_WAIT.share * timedOut.timeoutMs, HANDSHAKE_WAIT.msMax);
+    const timeoutMs = this.#isNodeBusy ? this.recentTimeoutMs : null;
+    if (timeoutMs === null) return null;
+    const waitMs = Math.min(HANDSHAKE_WAIT.share * timeoutMs, HANDSHAKE_WAIT.msMax);
     return this.#waitWhileBusy(this.#connection.receivedAt + waitMs);
   }
 

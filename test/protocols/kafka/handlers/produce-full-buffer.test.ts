@@ -6,7 +6,7 @@ import { expect, it, vi } from 'vitest';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
 import { produceHandler } from '../../../../src/protocols/kafka/handlers/index.ts';
 import { apiHandler, respond } from '../../../../src/protocols/kafka/server/index.ts';
-import { KnownClients } from '../../../../src/protocols/kafka/server/known-clients.ts';
+import { TimedOutClients } from '../../../../src/protocols/kafka/server/timed-out-clients.ts';
 import { buildBatch } from '../../../../storage/batch/index.ts';
 import { Scheduler } from '../../../../storage/index.ts';
 import { keepingSink } from '../../../replication/replica/fake-transport.ts';
@@ -24,9 +24,9 @@ async function node() {
   const versions = apiHandler(API_TABLE.apiVersions, () => respond({ errorCode: 0, apiKeys: [] }));
   const handlers = [produceHandler(rig.broker), versions];
   const clients = testClients({ clock, log: keepingSink().sink }, { memory: { requests: 2 * POOL_BYTES } });
-  const known = new KnownClients();
+  const timedOut = new TimedOutClients(clock);
   const limits = { pendingRequestsMax: 64, pendingBytesMax: 32 << 20 };
-  const connect = (remote = '10.0.0.9:1') => serverRig(limits, handlers, { clock, clients, known, remote });
+  const connect = (remote = '10.0.0.9:1') => serverRig(limits, handlers, { clock, clients, timedOut, remote });
   const others = clients.requests.open({ resume() {}, evict() {} });
   others.running = 1;
   const produce = () => {
@@ -40,29 +40,36 @@ async function node() {
       await clock.advance(10);
     }
   };
+  /** A client whose batch waits for its turn until `giveTurn` is called. */
+  const waitingProducer = () => {
+    const client = connect();
+    scheduler.client().exhausted();
+    scheduler.prepay(10);
+    const enqueue = vi.spyOn(scheduler, 'enqueue').mockReturnValueOnce(undefined);
+    client.send(produce());
+    const [[budget]] = enqueue.mock.calls;
+    enqueue.mockRestore();
+    return { client, giveTurn: () => scheduler.enqueue(budget) };
+  };
   return {
     connect,
     produce,
     stayBusy,
     others,
+    noteTimeout: (host = '10.0.0.9') => timedOut.add(host, 'tests', 1000),
     logEnd: () => hosted.partition(1).replica.log.logEnd,
     shakeHands(remote) {
       const client = connect(remote);
       client.send(frameOf(API_TABLE.apiVersions.schema, 0, 1, {}));
       return client;
     },
-    /** A client whose batch waits for its turn until `giveTurn` is called. Other clients have filled the buffer. */
+    waitingProducer,
+    /** Other clients have filled the buffer. */
     blockedProducer(othersBytes = POOL_BYTES) {
-      const client = connect();
       others.hold(othersBytes);
-      scheduler.client().exhausted();
-      scheduler.prepay(10);
-      const enqueue = vi.spyOn(scheduler, 'enqueue').mockReturnValueOnce(undefined);
-      client.send(produce());
-      const [[budget]] = enqueue.mock.calls;
-      enqueue.mockRestore();
-      expect(client.connection.paused).toBe(true);
-      return { client, giveTurn: () => scheduler.enqueue(budget) };
+      const producer = waitingProducer();
+      expect(producer.client.connection.paused).toBe(true);
+      return producer;
     },
     /** Returns what ends the wait of the other clients. */
     overload() {
@@ -74,15 +81,16 @@ async function node() {
 }
 
 it.each([
-  ['drops', 'has connected again', '10.0.0.9:2', 1100, 0],
-  ['appends', 'has not connected again', '10.0.0.8:2', 1100, 1],
-  ['appends', 'closed well before its timeout, and has connected again', '10.0.0.9:2', 300, 1],
-])('%s the batch of an unread connection whose client %s', async (_, __, remote, closedMs, end) => {
-  const { blockedProducer, shakeHands, stayBusy, logEnd } = await node();
+  ['drops', 'is known to time out', '10.0.0.9', 1100, 0],
+  ['appends', 'has only connected again', '10.0.0.8', 1100, 1],
+  ['appends', 'is known to time out, but closed well before its timeout', '10.0.0.9', 300, 1],
+])('%s the batch of an unread connection whose client %s', async (_, __, host, closedMs, end) => {
+  const { blockedProducer, noteTimeout, shakeHands, stayBusy, logEnd } = await node();
   const { client, giveTurn } = blockedProducer();
   await stayBusy(closedMs);
   gone(client, 'ended');
-  shakeHands(remote);
+  shakeHands('10.0.0.9:2');
+  noteTimeout(host);
   await stayBusy(2000);
   giveTurn();
   await stayBusy(500);
@@ -93,10 +101,10 @@ it.each([
   ['drops', true, 0],
   ['appends', false, 1],
 ])('reads the socket before it works on an overdue batch, and then %s it', async (_, hasClosed, end) => {
-  const { blockedProducer, shakeHands, stayBusy, logEnd } = await node();
+  const { blockedProducer, noteTimeout, stayBusy, logEnd } = await node();
   const { client, giveTurn } = blockedProducer();
   await stayBusy(2000);
-  if (hasClosed) shakeHands('10.0.0.9:2');
+  noteTimeout();
   giveTurn();
   await stayBusy(20);
   expect([client.connection.paused, logEnd()]).toEqual([false, 0]);
@@ -117,13 +125,13 @@ it('reads no socket when the buffer is far beyond its limit, and appends the bat
 });
 
 it('counts the time in which a request has waited in the socket', async () => {
-  const { connect, produce, others, shakeHands, stayBusy, logEnd } = await node();
+  const { connect, produce, others, noteTimeout, stayBusy, logEnd } = await node();
   const [client, frame] = [connect(), produce()];
   client.send(frameOf(API_TABLE.apiVersions.schema, 0, 1, {}));
   others.hold(POOL_BYTES);
   client.send(frame.subarray(0, 66_000));
   await stayBusy(1500);
-  shakeHands('10.0.0.9:2');
+  noteTimeout();
   others.release(POOL_BYTES);
   await stayBusy(10);
   client.send(frame.subarray(66_000));
@@ -132,12 +140,21 @@ it('counts the time in which a request has waited in the socket', async () => {
   expect(logEnd()).toBe(0);
 });
 
+it('keeps what a client has left in its broken socket', async () => {
+  const { blockedProducer, produce, stayBusy, logEnd } = await node();
+  const { client, giveTurn } = blockedProducer();
+  expect([client.server.onLeftover(produce()), client.server.onLeftover(produce())]).toEqual([true, true]);
+  gone(client, 'reset');
+  giveTurn();
+  await stayBusy(500);
+  expect([logEnd(), client.lines]).toEqual([3, []]);
+});
+
 async function afterTimeout() {
   const rig = await node();
-  const { client, giveTurn } = rig.blockedProducer();
+  const { client, giveTurn } = rig.waitingProducer();
   await rig.stayBusy(1100);
   gone(client, 'ended');
-  rig.shakeHands('10.0.0.9:2');
   giveTurn();
   await rig.stayBusy(10);
   const waitOf = async (remote) => {

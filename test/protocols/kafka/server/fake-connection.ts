@@ -1,6 +1,6 @@
 /** A client connection in memory: what the server writes is kept, and its queue fills and drains as the test says. */
 import { LeftRequestsByClient } from '../../../../src/protocols/kafka/server/left-requests.ts';
-import { KnownClients } from '../../../../src/protocols/kafka/server/known-clients.ts';
+import { TimedOutClients } from '../../../../src/protocols/kafka/server/timed-out-clients.ts';
 import { apiHandler, respond } from '../../../../src/protocols/kafka/server/index.ts';
 import type { ApiHandler, HandlerResult, RequestContext } from '../../../../src/protocols/kafka/server/index.ts';
 import type { ClientServer } from '../../../../src/server/index.ts';
@@ -147,7 +147,7 @@ export function serverRig(
     readonly clock?: TestClock;
     readonly clients?: ClientServer;
     readonly leftRequests?: LeftRequestsByClient;
-    readonly known?: KnownClients;
+    readonly timedOut?: TimedOutClients;
     readonly remote?: string;
   } = {},
 ): ServerRig {
@@ -179,7 +179,7 @@ export function serverRig(
     handlers: new Map(handlers.map((handler) => [handler.api.schema.key, handler])),
     limits: { ...LIMITS, ...limits },
     clock,
-    clients: shared.known ?? new KnownClients(),
+    timedOut: shared.timedOut ?? new TimedOutClients(clock),
   };
   const listener = (shared.clients ?? testClients({ clock, log: sink })).listener({
     protocol: 'kafka',
