@@ -65,7 +65,7 @@ export { firstRecordInBatches } from './log/read/timestamp-search.ts';
 export { finish } from './steps.ts';
 export type { Steps } from './steps.ts';
 export { hold, ReceiveBuffers } from './receive-buffers.ts';
-export type { SharedBuffer } from './receive-buffers.ts';
+export type { ReceiveBufferLimits, SharedBuffer } from './receive-buffers.ts';
 export { DeferredWork } from './deferred-work.ts';
 export { Scheduler } from './scheduler.ts';
 export type { WorkBudget } from './work-budget.ts';

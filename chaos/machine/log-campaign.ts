@@ -70,6 +70,7 @@ export const SMALL_LOG_SIZES: Sizes = {
   tailBytes: 0,
   batchBytes: 128,
   snapshotChunkBytes: 128,
+  reusedBuffers: { bufferBytesMin: 32, freeBytesMax: 4096, poisons: true },
 };
 const NO_NODE = 0;
 /** Each run draws one of these, besides its share of all faults. */

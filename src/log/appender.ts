@@ -1,4 +1,5 @@
 /** The leader's side of a write: it checks the condition, stamps the time, and appends each forwarded batch once. */
+import type { ReceiveBuffers } from '../../storage/index.ts';
 import { intactHeader, stampTimestamp } from '../../storage/batch/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import type { ServerListener, ServerStream } from '../replication/rpc/index.ts';
@@ -15,6 +16,7 @@ export interface AppenderOptions {
   readonly clock: ClusterClock;
   readonly replica: Replica;
   readonly ledger: Ledger;
+  readonly buffers: ReceiveBuffers;
   /** False when the group has stopped, or too much waits for the disk. */
   readonly isReady: () => boolean;
 }
@@ -42,11 +44,20 @@ export class Appender {
     const fails = lastOffset !== undefined && lastOffset !== after;
     const bytes = fails
       ? encodeBatch({ kind: 'conflict', lastOffset }, origin, sequence, timestamp)
-      : Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+      : this.#forLog(batch);
     stampTimestamp(bytes, 'append', timestamp);
     const result = replica.propose([{ bytes, offsets: fails ? 1 : entries }]);
     if (result.kind === 'unwritable') this.resignIfReplaceable();
     return result.kind === 'appended';
+  }
+
+  /** The tail keeps a batch until only a full collection would free it. In reusable memory, it needs none. */
+  #forLog(batch: Uint8Array): Buffer {
+    const { buffers } = this.#options;
+    if (!buffers.reuses(batch.length)) return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+    const copy = buffers.take(batch.length);
+    copy.set(batch);
+    return copy;
   }
 
   /** A log that is far ahead of the clock runs at half speed until they meet. If it stood still, no lease would expire meanwhile. */

@@ -1,6 +1,6 @@
 /** The options of `flotilla/log`, and the interface on which the log API, the state machine and the admin calls are built. */
 import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
-import type { ReadLimit, Store } from '../../storage/index.ts';
+import type { ReadLimit, ReceiveBufferLimits, Store } from '../../storage/index.ts';
 import type {
   Endpoint,
   LogFields,
@@ -108,6 +108,7 @@ export interface Sizes {
   readonly tailBytes: number;
   readonly batchBytes: number;
   readonly snapshotChunkBytes: number;
+  readonly reusedBuffers: ReceiveBufferLimits;
 }
 
 /** Checked options, with their defaults. */
@@ -137,6 +138,11 @@ export interface Host {
   readonly groups: ReadonlyMap<string, Group>;
   /** Not null while the disk has less than one segment free. Logs without a machine then refuse appends, but not `trim`. */
   spaceError(): LogError | null;
+}
+
+export interface GroupReadOptions extends CallOptions, Pick<ReadLimit, 'waitsForSpace'> {
+  /** The entries may be the log's own memory, and are valid until the next such read. Only the state machine's loop uses it. */
+  readonly isReadOnly?: boolean;
 }
 
 /** Entry `i` has offset `base + i`. A batch of the group's own (an election, an attribute) has no entries. */
@@ -219,10 +225,7 @@ export interface Group {
    * At a hole it rejects as `timeout`, or as `damaged` if no member has a copy. Neither stops the group.
    * Nor does `disk-full`, which `waitsForSpace` avoids.
    */
-  read(
-    from: number,
-    options?: CallOptions & Pick<ReadLimit, 'waitsForSpace'>,
-  ): Promise<readonly CommittedBatch[] | null>;
+  read(from: number, options?: GroupReadOptions): Promise<readonly CommittedBatch[] | null>;
 
   /** The newest snapshot, written here or received. Null: there is none, and the log starts at 0. */
   openSnapshot(): Promise<StoredSnapshot | null>;

@@ -1,7 +1,7 @@
 /** Opens the data directory of embedded logs: the broker's store, in a subdirectory that makes a broker refuse it. */
 import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import { listData, openStore } from '../../storage/index.ts';
+import { listData, openStore, ReceiveBuffers } from '../../storage/index.ts';
 import type { Store, StoreRefusal } from '../../storage/index.ts';
 import { FLOOR_LEVEL } from '../platform/feature-level/index.ts';
 import type { LogPorts, Settings, Sizes } from './contract.ts';
@@ -48,6 +48,7 @@ export async function openStoreIn(
   sizes: Sizes,
   fatal: (reason: string) => void,
 ): Promise<Store> {
+  ReceiveBuffers.of(ports.clock).limits = sizes.reusedBuffers;
   const store = await openStore({
     directory: storePath(directory),
     node: id ?? nodeId(0),

@@ -1,8 +1,8 @@
 /** This node's replica of one embedded log: it connects the Raft replica to the ledger, the pending calls and the snapshots. */
 import { byteCount, millis, offset as toOffset, present, termBefore } from '../../raft/index.ts';
 import type { ByteCount, GroupConfig, NodeId, SnapshotMeta, Voter } from '../../raft/index.ts';
-import { failureOf, RangeDamaged } from '../../storage/index.ts';
-import type { ReadLimit, SnapshotFiles } from '../../storage/index.ts';
+import { failureOf, RangeDamaged, ReceiveBuffers } from '../../storage/index.ts';
+import type { BatchRun, SnapshotFiles } from '../../storage/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
 import { readSnapshotChunk, Replica, resetLog } from '../replication/replica/index.ts';
 import type { Notice, Replicas, TurnQueue } from '../replication/replica/index.ts';
@@ -16,6 +16,7 @@ import type {
   CommittedBatch,
   Group,
   GroupEvent,
+  GroupReadOptions,
   Host,
   ProposeOptions,
   Settings,
@@ -113,6 +114,8 @@ export class ReplicatedGroup implements Group {
   readonly #stopTasks: (() => Promise<void>)[] = [];
   #onStopped: (error: LogError) => void = () => undefined;
   /** The high watermark as far as the ledger knows it. */
+  /** What the last read-only read has returned. */
+  #lent: BatchRun | null = null;
   #committed: number;
   #unsavedBytes = 0;
   #wantedStart = 0;
@@ -161,6 +164,7 @@ export class ReplicatedGroup implements Group {
       clock: host.time,
       replica,
       ledger,
+      buffers: ReceiveBuffers.of(host.ports.clock),
       isReady: () => this.isServing && this.#replay.isDone && !host.replicas.isBacklogged(),
     });
     this.barriers = new ReadBarrier(this);
@@ -250,7 +254,7 @@ export class ReplicatedGroup implements Group {
 
   async read(
     from: number,
-    options: CallOptions & Pick<ReadLimit, 'waitsForSpace'> = {},
+    options: GroupReadOptions = {},
     bytesMax = READ_BYTES,
   ): Promise<readonly CommittedBatch[] | null> {
     const { log } = this.replica;
@@ -272,9 +276,14 @@ export class ReplicatedGroup implements Group {
           ? await this.#guard.wait(reading).then(undefined, (error: unknown) => this.#onReadError(from, error))
           : reading;
       if (run === null || from < log.logStart) continue;
+      present(run.positions[0], 'a batch below the high watermark');
+      if (options.isReadOnly === true && run.batches !== undefined) {
+        this.#lent?.release();
+        this.#lent = run;
+        return run.batches.map(({ bytes }) => decodeBatch(bytes));
+      }
       const bytes = Buffer.concat(run.buffers);
       run.release();
-      present(run.positions[0], 'a batch below the high watermark');
       let at = 0;
       return run.positions.map((position) => decodeBatch(bytes.subarray(at, (at += position.bytes))));
     }

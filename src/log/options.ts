@@ -47,6 +47,7 @@ export const DEFAULT_SIZES: Sizes = {
   tailBytes: 32 * MIB,
   batchBytes: MIB,
   snapshotChunkBytes: MIB,
+  reusedBuffers: { bufferBytesMin: 8192, freeBytesMax: 8 * MIB, poisons: false },
 };
 
 export function invalid(message: string): LogError {

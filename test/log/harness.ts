@@ -17,6 +17,7 @@ export const SMALL_SIZES: Sizes = {
   tailBytes: 8192,
   batchBytes: 4096,
   snapshotChunkBytes: 1024,
+  reusedBuffers: { bufferBytesMin: 32, freeBytesMax: 8192, poisons: true },
 };
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text);

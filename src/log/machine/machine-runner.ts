@@ -293,7 +293,9 @@ export class MachineRunner<State> {
     const onError = (error: Error): readonly CommittedBatch[] | Promise<never> =>
       group.stopped === null && !(error instanceof LogError && error.code === 'timeout') ? Promise.reject(error) : [];
     while (group.stopped === null && this.#progress.applied < end) {
-      const batches = await group.read(this.#progress.applied, { waitsForSpace: true }).then(undefined, onError);
+      const batches = await group
+        .read(this.#progress.applied, { waitsForSpace: true, isReadOnly: true })
+        .then(undefined, onError);
       // A repair takes long. The peers that it needs may be waiting for `openLog` to resolve.
       if (batches?.length === 0 && end < Infinity) return;
       if (this.#rollback.replacement !== null) await this.#replace(this.#rollback.replacement);
@@ -319,6 +321,7 @@ export class MachineRunner<State> {
   async #apply(batches: readonly CommittedBatch[]): Promise<void> {
     const replicated = this.#replicated;
     for (const batch of batches) {
+      if (this.submitter.hasManyQueued) await this.#environment.budget.nextSlice();
       if (isVersionContested(this.#group)) await versionAgreed(this.#group);
       const reading = this.queries.lock();
       if (reading !== null) await reading;

@@ -17,6 +17,8 @@ const INITIAL_BYTES = 1024;
 const KEPT_BYTES = 1 << 20;
 /** Below this length, a loop is faster than a call into Node. */
 const SHORT_STRING = 24;
+/** Up to this length, a string is tried as ASCII first. */
+const GUESSED_STRING_MAX = 4096;
 /** V8 limits a map to 2^24 entries, and blocks while it grows a large one. */
 const OBJECTS_PER_MAP = 1 << 22;
 /** Finding an array's named properties lists all its indices, which is too costly for a longer one. */
@@ -225,7 +227,7 @@ export class PlainWriter {
   }
 
   #string(text: string): void {
-    if (text.length < SHORT_STRING && this.#ascii(text)) return;
+    if (text.length < SHORT_STRING ? this.#ascii(text) : this.#longAscii(text)) return;
     if ((text as unknown as { isWellFormed(): boolean }).isWellFormed()) this.#text(Tag.Utf8, text, 'utf8');
     else this.#text(Tag.Utf16, text, 'utf16le');
   }
@@ -243,6 +245,18 @@ export class PlainWriter {
     }
     this.#position = position;
     return true;
+  }
+
+  /** One call into Node instead of three. Only ASCII has as many bytes as code units. */
+  #longAscii(text: string): boolean {
+    if (text.length > GUESSED_STRING_MAX) return false;
+    const start = this.#position;
+    this.#head(Tag.Utf8, text.length);
+    // With room for one more character, a text that is not ASCII cannot stop at exactly its length.
+    this.#reserve(text.length + 4);
+    const isAscii = this.#buffer.write(text, this.#position, text.length + 4) === text.length;
+    this.#position = isAscii ? this.#position + text.length : start;
+    return isAscii;
   }
 
   #text(tag: number, text: string, encoding: BufferEncoding): void {

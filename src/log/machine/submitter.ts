@@ -33,6 +33,7 @@ interface Batch {
 const NO_BYTES: Buffer = Buffer.alloc(0);
 const OPTIONS = ['signal'] as const;
 const BATCH_BYTES = 256 << 10;
+const MANY_COMMANDS = 100;
 const BATCHES_IN_FLIGHT = 256;
 const RESEND_DELAY = millis(25);
 
@@ -83,6 +84,11 @@ export class Submitter implements SessionListener {
       this.#queue.push(call);
       this.flushSoon();
     });
+  }
+
+  /** So many commands wait for the end of this turn that the other replicas should get them before more are applied here. */
+  get hasManyQueued(): boolean {
+    return this.#flushing && this.#queue.length >= MANY_COMMANDS;
   }
 
   flushSoon(): void {

@@ -132,3 +132,11 @@ describe('plain data', () => {
     );
   });
 });
+
+it.each(['', 'é', '€', '😀', '\ud800'])('keeps a long text that has %j at any place', (odd) => {
+  for (const length of [24, 127, 128, 4095, 4096])
+    for (const at of [0, length - 4, length - 1, length]) {
+      const text = 'x'.repeat(at) + odd + 'y'.repeat(length - at);
+      expect(decodePlain(encodePlain([text, 1]))).toEqual([text, 1]);
+    }
+});
