@@ -6,20 +6,15 @@ import type { Topic } from '../../cluster/metadata/index.ts';
 const AVOID_MS = 30_000;
 
 export class CoordinatorChoice {
-  readonly #self: NodeId;
   readonly #avoidedUntil = new Map<number, number>();
 
-  constructor(self: NodeId) {
-    this.#self = self;
-  }
-
   /** The choice is stable while the leaders are, so that commits reuse their ids and share appends. */
-  choose({ partitions }: Topic, now: number): number {
+  choose({ partitions }: Topic, node: NodeId, now: number): number {
     let best = { index: 0, rank: Infinity };
     // Nodes that lead none start at different partitions.
     for (let step = 0; step < partitions.length && best.rank > 0; step += 1) {
-      const index = (this.#self + step) % partitions.length;
-      const rank = this.#rank(partitions[index]?.leader ?? null, (this.#avoidedUntil.get(index) ?? now) - now);
+      const index = (node + step) % partitions.length;
+      const rank = this.#rank(partitions[index]?.leader ?? null, node, (this.#avoidedUntil.get(index) ?? now) - now);
       if (rank < best.rank) best = { index, rank };
     }
     return best.index;
@@ -30,9 +25,9 @@ export class CoordinatorChoice {
   }
 
   /** Lower is better: local, remote, avoided, leaderless. */
-  #rank(leader: NodeId | null, avoidedMs: number): number {
+  #rank(leader: NodeId | null, node: NodeId, avoidedMs: number): number {
     if (leader === null) return 2 * AVOID_MS;
     if (avoidedMs > 0) return 1 + avoidedMs;
-    return leader === this.#self ? 0 : 1;
+    return leader === node ? 0 : 1;
   }
 }

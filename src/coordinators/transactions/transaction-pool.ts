@@ -80,7 +80,7 @@ export class TransactionPool implements TransactionPort {
   readonly #resting: { readonly slot: Slot; readonly until: number }[] = [];
   /** How many ids were created for each coordinator partition. */
   readonly #created = new Map<number, number>();
-  readonly #choice: CoordinatorChoice;
+  readonly #choice = new CoordinatorChoice();
   readonly #beginMs: number;
   readonly #spares: SpareTransactions<Begun>;
   #candidates = 0;
@@ -89,7 +89,6 @@ export class TransactionPool implements TransactionPort {
     const { router, coordinator } = options;
     this.#options = options;
     this.positions = options.positions;
-    this.#choice = new CoordinatorChoice(options.self);
     this.#beginMs = BEGIN_MS + router.context.streams.allowanceMs;
     this.#spares = new SpareTransactions(router.context.clock, (spare) => this.#release(spare));
     this.#begin = router.define('commit-begin', (_partition, request) => beginPooled(coordinator, request));
@@ -99,10 +98,10 @@ export class TransactionPool implements TransactionPort {
     );
   }
 
-  coordinator(): number | null {
+  coordinator(node = this.#options.self): number | null {
     const { router, coordinator } = this.#options;
     const topic = router.context.image().topicsByName.get(coordinator.topic.name);
-    return topic === undefined ? null : this.#choice.choose(topic, router.context.clock.now());
+    return topic === undefined ? null : this.#choice.choose(topic, node, router.context.clock.now());
   }
 
   async begin(

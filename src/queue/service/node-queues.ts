@@ -79,7 +79,12 @@ export class NodeQueues implements QueueService {
     const keep = (topicId: string): void => engine().transient.keep(topicId);
     this.keep = keep;
     this.publisher = new Publisher({ ...options, router, turn, keep });
-    this.committer = new Committer({ ...options, router, publisher: this.publisher });
+    this.committer = new Committer({
+      ...options,
+      router,
+      publisher: this.publisher,
+      random: ports.random.fork('commit-sessions'),
+    });
     this.#parts = {
       clock: ports.clock,
       random: ports.random.fork('queue-ids'),

@@ -112,9 +112,10 @@ export class SessionCommit {
 
   async #commit(plan: CommitPlan): Promise<CommitResult<null>> {
     const { context } = this.#parts;
-    const result = await context.queues.committer.commit(plan);
+    const commit = (): Promise<CommitResult<null>> => context.queues.committer.commit(plan, undefined, false);
+    const result = await commit();
     const isFull = result.kind === 'error' && result.code === 'full' && result.outcome === 'aborted';
-    return isFull && (await dropDuplicates(context, plan)) ? context.queues.committer.commit(plan) : result;
+    return isFull && (await dropDuplicates(context, plan)) ? commit() : result;
   }
 
   /** A queue that has ended meanwhile refuses nothing. */

@@ -1,10 +1,12 @@
 /**
- * Commits queue transactions, on the node that the client is connected to (docs/internals/queue-transactions.md).
+ * Commits queue transactions, on the node that the client is connected to or that they are relayed to
+ * (docs/internals/queue-transactions.md).
  *
  * A transaction that is one append needs no coordinator. Any other is prepared in all its partitions, and then decided by the
  * transaction coordinator. Only this node asks for the commit, so a failure before that is certain to end in an abort.
  * Commits that have shared an aborted transaction are therefore safe to try again, each alone.
  */
+import type { Random } from '../../../../raft/index.ts';
 import { buildBatch } from '../../../../storage/batch/index.ts';
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { QueueMode } from '../../../cluster/metadata/index.ts';
@@ -21,6 +23,7 @@ import { ok, queueError } from '../result.ts';
 import type { QueueError, Result } from '../result.ts';
 import { CommitPlan } from './commit-plan.ts';
 import type { Committable, PlannedPart } from './commit-plan.ts';
+import { CommitRelay } from './commit-relay.ts';
 import { GroupCommit } from './group-commit.ts';
 import { defineCommitCalls } from './leader-commit.ts';
 import type { CommitCalls, TransactionRef } from './leader-commit.ts';
@@ -28,7 +31,7 @@ import { defineWaitCalls } from './leader-waits.ts';
 import type { WaitCalls } from './leader-waits.ts';
 import { bindWaits } from './planned-wait.ts';
 import { placeOf } from './shared-plan.ts';
-import type { SharedPlan } from './shared-plan.ts';
+import type { SharablePlan, SharedPlan } from './shared-plan.ts';
 import { aborted, unknownOutcome } from './types.ts';
 import type { CommitIdentity, Committed, Participant, PositionRequest, TransactionPort } from './types.ts';
 
@@ -54,6 +57,7 @@ const NOT_ONE_BATCH = queueError('too-large', 'a commit with a producer id must 
 export interface CommitterOptions {
   readonly router: Router;
   readonly publisher: Publisher;
+  readonly random: Random;
   readonly engine: () => QueueEngine;
   readonly transactions: () => TransactionPort;
   readonly producerId: () => Promise<number | null>;
@@ -90,6 +94,7 @@ export class Committer {
   readonly #calls: CommitCalls;
   readonly #waitCalls: WaitCalls;
   readonly #groups: GroupCommit;
+  readonly #relay: CommitRelay;
   /** Unused idempotent producers. Each commit of one batch takes the next epoch of one. */
   readonly #producers: CommitProducer[] = [];
   readonly #onIdle = new Set<() => void>();
@@ -106,7 +111,14 @@ export class Committer {
       clock,
       image,
       running: () => this.#running,
+      coordinator: () => this.coordinator(),
       commit: (shared) => this.#commitShared(shared),
+    });
+    this.#relay = new CommitRelay({
+      ...options,
+      groups: this.#groups,
+      running: () => this.#running,
+      commit: ({ plan, identity }) => this.admit(() => this.#commitInGroup(plan, identity), false),
     });
   }
 
@@ -158,30 +170,32 @@ export class Committer {
     for (const wake of this.#onClosed) wake();
   }
 
-  async commit(plan: CommitPlan, identity?: CommitIdentity): Promise<Committed> {
-    const result = await this.#store(plan, identity);
+  /** @param needsOffsets false lets another node commit it, and the batches may then keep a `base` of -1 */
+  async commit(plan: CommitPlan, identity?: CommitIdentity, needsOffsets = true): Promise<Committed> {
+    const result = await this.#store(plan, identity, needsOffsets);
     if (result.kind === 'ok') await this.#untilVerdicts(plan, identity === undefined ? isJobId : needsVerdict);
     return result;
   }
 
   /** The identity chooses the path, so that a repeat takes the same one even if the size of a batch has been changed. */
-  async #store(plan: CommitPlan, identity: CommitIdentity | undefined): Promise<Committed> {
+  async #store(plan: CommitPlan, identity: CommitIdentity | undefined, needsOffsets: boolean): Promise<Committed> {
     const [part, other] = plan.parts;
     if (part === undefined) return COMMITTED;
     // A wait names the offsets of its children, so it cannot be appended before them.
     const batchesMax = plan.waits.length > 0 ? 0 : 1;
     const isOneAppend = other === undefined && part.batches.length <= batchesMax && part.positions.length === 0;
-    if (identity === undefined)
-      return isOneAppend
-        ? ((await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part))
-        : this.#commitInGroup(plan);
+    if (identity === undefined) {
+      if (isOneAppend) return (await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part);
+      const relayed = needsOffsets ? null : this.#relay.relay(plan);
+      return relayed === null ? this.#commitInGroup(plan) : ((await relayed) ?? this.#coordinate(plan));
+    }
     if (isOneAppend && (identity.producerId !== null || part.batches.length === 0))
       return this.#commitAlone(part, identity);
     if (identity.producerId !== null) return aborted(NOT_ONE_BATCH);
     return identity.isRepeat ? this.#repeat(plan, identity) : this.#commitInGroup(plan, identity);
   }
 
-  async #commitInGroup(plan: CommitPlan, identity?: CommitIdentity): Promise<Committed> {
+  async #commitInGroup(plan: SharablePlan, identity?: CommitIdentity): Promise<Committed> {
     return (await this.#groups.join({ plan, identity })) ?? this.#coordinate(plan, identity);
   }
 
@@ -189,10 +203,16 @@ export class Committer {
   async #commitShared(shared: SharedPlan): Promise<Committed | null> {
     const [first, second] = shared.commits;
     if (first !== undefined && second === undefined) return this.#coordinate(first.plan, first.identity);
-    const identities = first?.identity && shared.commits.flatMap(({ identity }) => identity ?? []);
-    const result = await this.#commitCoordinated(shared.merge(), identities, 'shared');
+    const identities = shared.commits.flatMap(({ identity }) => identity ?? []);
+    const result = await this.#commitCoordinated(
+      shared.merge(),
+      identities.length > 0 ? identities : undefined,
+      'shared',
+    );
     if (result?.kind === 'ok') shared.onCommitted();
-    return result;
+    // An identity binds the group to one coordinator. Alone, a commit without one can choose another.
+    const isMixed = identities.length > 0 && identities.length < shared.commits.length;
+    return isMixed && result?.kind === 'error' && result.outcome === 'aborted' ? null : result;
   }
 
   async #repeat(plan: CommitPlan, identity: CommitIdentity): Promise<Committed> {
@@ -202,7 +222,7 @@ export class Committer {
     return result.kind === 'error' && result.outcome === 'aborted' ? { ...result, isFinal: true } : result;
   }
 
-  async #coordinate(plan: CommitPlan, identity?: CommitIdentity): Promise<Committed> {
+  async #coordinate(plan: SharablePlan, identity?: CommitIdentity): Promise<Committed> {
     const sends = this.#sendsTo(plan.parts, 'queue');
     const mayDeadlock = sends.length > 1 && sends.filter((part) => this.#isLimited(part)).length > 1;
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {

@@ -9,7 +9,7 @@ import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import { isSmall, SharedPlan } from './shared-plan.ts';
-import type { PendingCommit } from './shared-plan.ts';
+import type { PendingCommit, SharablePlan } from './shared-plan.ts';
 import { participantsKey } from './types.ts';
 import type { Committed } from './types.ts';
 
@@ -32,6 +32,8 @@ export interface GroupCommitOptions {
   readonly image: () => MetadataImage;
   /** How many commits the node has admitted and not finished. */
   readonly running: () => number;
+  /** That of the commits without an identity. */
+  readonly coordinator: () => number | null;
   readonly commit: (shared: SharedPlan) => Promise<Outcome>;
 }
 
@@ -75,15 +77,27 @@ export class GroupCommit {
     return outcome;
   }
 
+  get isBusy(): boolean {
+    return (this.#options.clock.utilization?.() ?? 0) >= BUSY_UTILIZATION || this.hasMany;
+  }
+
+  /** This node's own commits make large groups. */
+  get hasMany(): boolean {
+    return this.#options.running() > BUSY_COMMITS;
+  }
+
   /** Only queues: Kafka's consumers read aborted records by default, and would see a send twice if its group is refused. */
+  mayShare(plan: SharablePlan): boolean {
+    const { topicsById } = this.#options.image();
+    const topics = plan.parts.map(({ participant }) => topicsById.get(participant.topicId));
+    return isSmall(plan) && topics.every((topic) => topic !== undefined && queueMode(topic) === 'queue');
+  }
+
   #keyOf({ plan, identity }: PendingCommit): string | null {
-    const { clock, image, running } = this.#options;
-    const isBusy = (clock.utilization?.() ?? 0) >= BUSY_UTILIZATION || running() > BUSY_COMMITS;
-    if (!isBusy || !isSmall(plan)) return null;
+    if (!this.isBusy || !this.mayShare(plan)) return null;
+    const { clock, coordinator } = this.#options;
     const participants = plan.parts.map(({ participant }) => participant);
-    const topics = participants.map(({ topicId }) => image().topicsById.get(topicId));
-    if (topics.some((topic) => topic === undefined || queueMode(topic) !== 'queue')) return null;
-    const key = `${identity?.coordinator} ${participantsKey(participants)}`;
+    const key = `${identity?.coordinator ?? coordinator()} ${participantsKey(participants)}`;
     return clock.now() < (this.#aloneUntil.get(key) ?? -Infinity) ? null : key;
   }
 

@@ -7,16 +7,18 @@ import type { CommitIdentity, Participant } from './types.ts';
 const COMMITS_MAX = 128;
 const BYTES_MAX = 256 << 10;
 
+export type SharablePlan = Pick<CommitPlan, 'parts' | 'bytes' | 'waits' | 'settlementBytes' | 'batchBytes'>;
+
 export interface PendingCommit {
-  readonly plan: CommitPlan;
+  readonly plan: SharablePlan;
   readonly identity: CommitIdentity | undefined;
 }
 
-const sizeOf = ({ bytes, settlementBytes }: CommitPlan): number => bytes + settlementBytes;
-const limitOf = ({ batchBytes }: CommitPlan): number => Math.min(BYTES_MAX, batchBytes);
+const sizeOf = ({ bytes, settlementBytes }: SharablePlan): number => bytes + settlementBytes;
+const limitOf = ({ batchBytes }: SharablePlan): number => Math.min(BYTES_MAX, batchBytes);
 export const placeOf = ({ topicId, index }: Participant): string => `${topicId}:${index}`;
 
-export const isSmall = (plan: CommitPlan): boolean => 2 * sizeOf(plan) <= limitOf(plan);
+export const isSmall = (plan: SharablePlan): boolean => 2 * sizeOf(plan) <= limitOf(plan);
 
 /** What only one commit of a transaction may have. A leader would let two settlements of one message both pass. */
 function claimsOf({ plan, identity }: PendingCommit): string[] {

@@ -1,4 +1,5 @@
 /** A queue transaction as callers see it, and what the queue service needs from the transaction coordinator. */
+import type { NodeId } from '../../../../raft/index.ts';
 import type { FailurePolicy } from '../../../message/index.ts';
 import type { CommitProducer } from '../../engine/index.ts';
 import type { NewMessage, Settlement, SourcedReceipt } from '../messages.ts';
@@ -123,8 +124,8 @@ export interface PositionPort {
 
 export interface TransactionPort {
   readonly positions: PositionPort;
-  /** The partition of `__transaction_state` that this node prefers. Null: the topic does not exist yet. */
-  coordinator(): number | null;
+  /** The partition of `__transaction_state` that this node prefers, or else `node`. Null: the topic does not exist yet. */
+  coordinator(node?: NodeId): number | null;
   /**
    * `conflict`: another attempt with one of the identities has committed or replaced it.
    * @param identities of different sessions, with the same coordinator

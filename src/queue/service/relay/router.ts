@@ -170,12 +170,13 @@ export class Router implements LeaderCalls {
   readonly context: RouterContext;
   /** By topic id. */
   readonly attachments = new SetMap<string, Pick<Attachment, 'onImage' | 'finish'>>();
-  readonly #timeouts: Timeouts;
+  /** Of {@link REQUEST_TIMEOUT_MS}. */
+  readonly timeouts: Timeouts;
   #closed = false;
 
   constructor(context: RouterContext) {
     this.context = context;
-    this.#timeouts = new Timeouts(context.clock, REQUEST_TIMEOUT_MS);
+    this.timeouts = new Timeouts(context.clock, REQUEST_TIMEOUT_MS);
   }
 
   get closed(): boolean {
@@ -242,7 +243,7 @@ export class Router implements LeaderCalls {
       const timeOut = (): void => attachment.finish(timedOut(timeoutMs, reason));
       const timer =
         timeoutMs === REQUEST_TIMEOUT_MS
-          ? this.#timeouts.add(timeOut)
+          ? this.timeouts.add(timeOut)
           : this.context.clock.setTimer(millis(timeoutMs), timeOut);
       const attachment = new Attachment(this, method, target, {
         request: () => request,
