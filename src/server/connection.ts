@@ -18,7 +18,7 @@ import { GONE_MS, GoneDeadline } from './gone-deadline.ts';
 import type { GoneClient } from './gone-deadline.ts';
 import { ClientLogin } from './login.ts';
 import { Output } from './output.ts';
-import { UNPAUSED_BYTES } from './request-memory.ts';
+import { READ_BYTES, UNPAUSED_BYTES } from './request-memory.ts';
 import type { RequestAccount, RequestMemory } from './request-memory.ts';
 import type { ReadTurns } from './read-turns.ts';
 import type { ResponseMemory } from './response-memory.ts';
@@ -139,6 +139,7 @@ export class ClientConnection implements ConnectionInfo {
   #isSettling = false;
   #isStreamPaused = false;
   #isPaused = false;
+  #wasReadFull = false;
   #resumedAt = -Infinity;
   #isAdvancing = false;
   #mustRepeat = false;
@@ -485,6 +486,7 @@ export class ClientConnection implements ConnectionInfo {
   #onData(chunk: Buffer): void {
     if (this.#cause !== null) return;
     this.bytesIn += chunk.length;
+    this.#wasReadFull = chunk.length >= READ_BYTES;
     this.activeAt = this.receivedAt = eventTime(this.#options.shared.clock).now();
     if (this.#session.onData === undefined) this.input.push(chunk);
     else this.#session.onData(chunk);
@@ -611,7 +613,9 @@ export class ClientConnection implements ConnectionInfo {
     // Pausing cannot free the read-ahead. If it counted, many waiting connections would keep the memory full for all.
     const charged = isWaiting ? Math.max(0, bytes - UNPAUSED_BYTES) : bytes;
     const isOutOfMemory = !this.account.receiving(Math.max(this.#session.expectedBytes?.() ?? 0, charged), charged);
-    const isPaused = isOutOfMemory || this.#isStreamPaused || (isWaiting && bytes >= readAheadBytes);
+    // Behind a full read there is more, so another would only double what the connection holds.
+    const aheadBytes = this.#wasReadFull ? readAheadBytes / 2 : readAheadBytes;
+    const isPaused = isOutOfMemory || this.#isStreamPaused || (isWaiting && bytes >= aheadBytes);
     // While the node does not read, the client is not to blame.
     if (isPaused || isWaiting || bytes === 0) this.#requestAt = null;
     else this.#requestAt ??= this.#options.shared.clock.now();

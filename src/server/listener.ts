@@ -33,7 +33,7 @@ const DEFAULT_LIMITS: ConnectionLimits = {
   loginBytesMax: 128 << 10,
   requestMs: 30_000,
   idleMs: Infinity,
-  readAheadBytes: 32 << 10,
+  readAheadBytes: 64 << 10,
   unsentBytesMax: 4 << 20,
 };
 const REFUSED: ConnectionHandler = { onData() {}, onDrain() {}, onClose() {} };

@@ -14,11 +14,11 @@ import type { Clock } from '../../storage/index.ts';
 
 /** Clients send requests of up to 1 MiB by default. */
 const LARGE_BYTES = 2 << 20;
-const READ_BYTES = 64 << 10;
-/** Less than one read, so that a connection with much to send gets no second one. */
-const FREE_BYTES = 32 << 10;
+export const READ_BYTES = 64 << 10;
+/** Just less than one read, so that a connection with much to send gets no second one. */
+const FREE_BYTES = 56 << 10;
 /** What a connection can buffer before a pause takes effect: the free bytes and one more read. */
-export const UNPAUSED_BYTES = FREE_BYTES + READ_BYTES;
+export const UNPAUSED_BYTES = 2 * READ_BYTES;
 /** Of its pool's limit, up to which a watched connection is read. What the paused ones hold in any case comes on top. */
 const WATCHED_SHARE = 1.5;
 /** Progress is receiving this many bytes, or starting or finishing a request. */

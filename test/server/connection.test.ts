@@ -115,12 +115,20 @@ it('reads ahead while a request waits, and charges only the request', () => {
   const { clients, connect } = node();
   const client = connect();
   client.mayStart = false;
-  client.send(`12345\n${'x'.repeat(32 * KIB - 1)}`);
+  client.send('12345\n');
+  client.send('x'.repeat(64 * KIB - 1));
   expect([client.socket.paused, clients.requests.bytes]).toEqual([false, 5]);
   client.send('x');
   expect(client.socket.paused).toBe(true);
   client.connection.close({ kind: 'operator', message: 'maintenance' });
   expect([client.socket.closed, client.events, clients.requests.bytes]).toEqual(['ended', ['operator'], 0]);
+});
+
+it('takes no second read ahead from a client that filled the first', () => {
+  const client = node().connect();
+  client.mayStart = false;
+  client.send(`12345\n${'x'.repeat(64 * KIB - 6)}`);
+  expect(client.socket.paused).toBe(true);
 });
 
 it.each([100 * KIB, 3000 * KIB])(
@@ -167,9 +175,9 @@ async function othersMayOverdraw({ clock, connect }) {
 }
 
 it('takes the overdraft from a connection that starts to wait, and holds only its read-ahead', async () => {
-  const rig = node({ memory: { requests: 160 * KIB } });
+  const rig = node({ memory: { requests: 200 * KIB } });
   const holder = rig.connect();
-  holder.send('x'.repeat(90 * KIB));
+  holder.send('x'.repeat(110 * KIB));
   await rig.clock.advance(1);
   expect(holder.events).toEqual(['blocked true', 'blocked false']);
   holder.isBusy = () => true;
