@@ -23,6 +23,8 @@ const CALM_ROOM_BYTES = 48 << 20;
 /** A stream brings at least {@link STREAM_BYTES} in a second. It has ended after {@link CALM_AFTER_MS} below that rate. */
 const STREAM_BYTES = 4 << 20;
 const CALM_AFTER_MS = 4000;
+/** Small messages count as a stream once the event loop is this busy at two checks in a row. They leave as much garbage. */
+const BUSY_UTILIZATION = 0.5;
 const CHECK_INTERVAL = millis(2000);
 /** Under this, a heap is one that has just started. */
 const LIVE_BYTES_MIN = 8 << 20;
@@ -88,6 +90,7 @@ export function keepHeapRoom(
   let isStreaming = false;
   let streamedAt = -Infinity;
   let isReleaseDue = false;
+  let busyChecks = 0;
   let percent = -1;
   const setRoom = (): void => {
     const wanted = heapGrowingPercent(heap.usedBytes(), isStreaming ? roomBytes : Math.min(roomBytes, CALM_ROOM_BYTES));
@@ -98,6 +101,8 @@ export function keepHeapRoom(
     clock.setTimer(CHECK_INTERVAL, check, 'aligned');
     // V8 frees the buffers on another thread, after the collection.
     if (isReleaseDue || (isStreaming && heap.residentBytes() > CROWDED_SHARE * total)) heap.release();
+    busyChecks = (clock.utilization?.() ?? 0) >= BUSY_UTILIZATION ? busyChecks + 1 : 0;
+    if (busyChecks >= (isStreaming ? 1 : 2)) [isStreaming, streamedAt] = [true, clock.now()];
     const hasEnded = isStreaming && clock.now() - streamedAt >= CALM_AFTER_MS;
     isReleaseDue = hasEnded;
     if (hasEnded) isStreaming = false;

@@ -30,8 +30,9 @@ async function heapEvents(
   pausesMs: readonly number[],
   roomMib = 128,
   residentMib = 100,
+  utilizations: number[] = [],
 ): Promise<readonly (number | string)[]> {
-  const clock = new TestClock();
+  const clock = Object.assign(new TestClock(), { utilization: () => utilizations.shift() ?? 0 });
   const events: (number | string)[] = [];
   let arrive = (): void => undefined;
   keepHeapRoom(
@@ -69,6 +70,11 @@ it('returns free pages during a stream while the process is close to its budget'
 
 it('gives light traffic no more room', async () => {
   expect(await heapEvents(16, [3000, 3000, 3000])).toEqual([300]);
+});
+
+it('gives a busy event loop the room of a stream, but not one that is busy for a moment', async () => {
+  expect(await heapEvents(16, [], 128, 100, [0, 0.6, 0.6, 0.2, 0.6, 0.6])).toEqual([300, 800, 300, 'collect', 'release']);
+  expect(await heapEvents(16, [], 128, 100, [0, 1, 0.2, 1, 0.2])).toEqual([300]);
 });
 
 it('starts no collection of a large heap', async () => {
