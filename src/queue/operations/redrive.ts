@@ -92,11 +92,19 @@ function errorKeyOf({ headers }: LogRecord): string | null {
   return letter && errorGroupKey(letter.error ?? { name: letter.reason, message: '' });
 }
 
+/** The offsets up to the one that makes `max` candidates, if no filter drops any. */
+function enoughOf(subscription: Subscription, offsets: readonly number[], max: number): readonly number[] {
+  let found = 0;
+  const at = offsets.findIndex((offset) => subscription.info(offset)?.state !== 'forwarding' && ++found === max);
+  return at < 0 ? offsets : offsets.slice(0, at + 1);
+}
+
 async function list(subscription: Subscription, request: ListRequest): Promise<Page | null> {
   const { from, end, max, errorKey } = request;
   const unfinished = request.offsets ?? subscription.list(null, from, PAGE_MESSAGES).map(({ offset }) => offset);
   const offsets = unfinished.filter((offset) => offset >= from && offset < end);
-  const messages = await subscription.peek(offsets, PAGE_BYTES);
+  const read = request.filter === '' && errorKey === undefined ? enoughOf(subscription, offsets, max) : offsets;
+  const messages = await subscription.peek(read, PAGE_BYTES);
   const filter = compileSqlFilter(request.filter);
   if (messages === null || filter.kind === 'invalid') return null;
   const candidates = messages
@@ -104,7 +112,7 @@ async function list(subscription: Subscription, request: ListRequest): Promise<P
     .filter(({ record }) => errorKey === undefined || errorKeyOf(record) === errorKey)
     .slice(0, max)
     .map(({ offset, record }) => ({ offset, origin: readDeadLetter(record.headers)?.origin.topic ?? null }));
-  const last = (candidates.length === max ? candidates : messages).at(-1)?.offset ?? offsets.at(-1);
+  const last = (candidates.length === max ? candidates : messages).at(-1)?.offset ?? read.at(-1);
   const isAll = last === undefined || (last === offsets.at(-1) && offsets.length < PAGE_MESSAGES);
   return { candidates, next: isAll ? null : last + 1 };
 }
