@@ -72,12 +72,12 @@ const slowStage = [
     online(npm('rolling upgrade of an embedded log', 'task', '--', 'log:upgrade')),
     // After the real processes, whose timeouts suffer when two simulations share the cores with them.
     online(npm('compare', 'task', '--', 'compare', '--seed', '5', '--programs', '15')),
+    tool('chaos:check', 'npm run chaos:check', 'dist/lib/chaos/main.js', 'check', '--from', '1', '--jobs', '1'),
   ],
   // In halves, because a process keeps the modules of every file that it has run.
   [
     background(tests('slow', '--shard=1/2')),
     background(tests('slow', '--shard=2/2')),
-    tool('chaos:check', 'npm run chaos:check', 'dist/lib/chaos/main.js', 'check', '--from', '1', '--jobs', '1'),
   ],
 ];
 const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };
