@@ -75,10 +75,7 @@ const slowStage = [
     tool('chaos:check', 'npm run chaos:check', 'dist/lib/chaos/main.js', 'check', '--from', '1', '--jobs', '1'),
   ],
   // In halves, because a process keeps the modules of every file that it has run.
-  [
-    background(tests('slow', '--shard=1/2')),
-    background(tests('slow', '--shard=2/2')),
-  ],
+  [background(tests('slow', '--shard=1/2')), background(tests('slow', '--shard=2/2'))],
 ];
 const tiers = { fast: fastStages, slow: [[[build]], slowStage], all: [...fastStages, slowStage] };
 if (!Object.hasOwn(tiers, tier)) {

@@ -113,9 +113,9 @@ export class ReplicatedGroup implements Group {
   readonly #listeners = new Set<(event: GroupEvent) => void>();
   readonly #stopTasks: (() => Promise<void>)[] = [];
   #onStopped: (error: LogError) => void = () => undefined;
-  /** The high watermark as far as the ledger knows it. */
   /** What the last read-only read has returned. */
   #lent: BatchRun | null = null;
+  /** The high watermark as far as the ledger knows it. */
   #committed: number;
   #unsavedBytes = 0;
   #wantedStart = 0;

@@ -73,7 +73,13 @@ it('gives light traffic no more room', async () => {
 });
 
 it('gives a busy event loop the room of a stream, but not one that is busy for a moment', async () => {
-  expect(await heapEvents(16, [], 128, 100, [0, 0.6, 0.6, 0.2, 0.6, 0.6])).toEqual([300, 800, 300, 'collect', 'release']);
+  expect(await heapEvents(16, [], 128, 100, [0, 0.6, 0.6, 0.2, 0.6, 0.6])).toEqual([
+    300,
+    800,
+    300,
+    'collect',
+    'release',
+  ]);
   expect(await heapEvents(16, [], 128, 100, [0, 1, 0.2, 1, 0.2])).toEqual([300]);
 });
 
