@@ -95,7 +95,10 @@ function errorKeyOf({ headers }: LogRecord): string | null {
 /** The offsets up to the one that makes `max` candidates, if no filter drops any. */
 function enoughOf(subscription: Subscription, offsets: readonly number[], max: number): readonly number[] {
   let found = 0;
-  const at = offsets.findIndex((offset) => subscription.info(offset)?.state !== 'forwarding' && ++found === max);
+  const at = offsets.findIndex((offset) => {
+    const state = subscription.info(offset)?.state;
+    return state !== undefined && state !== 'forwarding' && ++found === max;
+  });
   return at < 0 ? offsets : offsets.slice(0, at + 1);
 }
 

@@ -271,7 +271,7 @@ describe('dead letters', () => {
         errors: [expect.objectContaining({ attempt: 1 }), expect.objectContaining({ attempt: 2 })],
       });
       expect(headerText(letters[0]?.headers ?? [], HEADERS.ttl)).toBeNull();
-      await rig.ok(rig.send('jobs.dlq', 'no origin'));
+      const plain = await rig.ok(rig.send('jobs.dlq', 'no origin'));
 
       const redrive = (options: object) =>
         rig.ok(rig.operations.run('redrive', { topic: 'jobs.dlq' }, { max: 2, ...options }));
@@ -283,6 +283,12 @@ describe('dead letters', () => {
       await rig.drained('jobs.dlq');
       expect((await failAll(rig, jobs, 'reject')).sort()).toEqual(['0', '1', '4', '5']);
       await rig.drained('jobs');
+      // The letters that have left do not count towards `max`.
+      expect(await redrive({ ids: [letters[0], letters[1], plain] })).toEqual({
+        redriven: 0,
+        skipped: 1,
+        cursor: null,
+      });
       const rest = { redriven: 0, skipped: 0 };
       while (step.cursor !== null) {
         step = await redrive({ cursor: step.cursor });
