@@ -88,6 +88,29 @@ it.each([
   }),
 );
 
+it('a commit is not refused for the room that its interrupted relay still reserves', () =>
+  story({}, async ({ cluster, rig, connect, host, origin, begin, beginners }) => {
+    // The first partition decides where a commit is relayed to, so the queue's id must come after one of the others.
+    const idOf = (name) => cluster.image().topicsByName.get(name).id;
+    let short = 'short';
+    do await rig.queue((short += '1'), { 'queue.max.length': '1' });
+    while (idOf(short) < idOf('in') && idOf(short) < idOf('out'));
+    let resume;
+    begin.mockImplementationOnce(async function (...given) {
+      const { value } = await this.begin(...given);
+      const end = (commits) => new Promise((resolve) => (resume = resolve)).then(() => value.end(commits));
+      return { kind: 'ok', value: { ...value, end } };
+    });
+    const sends = ['in', 'out', short].map((routingKey) => ({ exchange: '', routingKey, value: Buffer.from('x') }));
+    const result = connect(origin).session.commit({ sends, settlements: [] });
+    await cluster.until(() => resume !== undefined, 10_000, 'the transaction is prepared');
+    await cluster.until(() => beginners().includes(origin), 60_000, 'the relay has timed out');
+    await cluster.run(200);
+    resume();
+    expect([outcomeOf(await cluster.wait(result)), beginners()[0]]).toEqual(['ok', host]);
+    expect(await connect(origin).count(short)).toBe(1);
+  }));
+
 it('a commit succeeds if its leader is stopping', () =>
   story({}, async ({ rig, ok, host, origin, prepare, beginners, state }) => {
     const commit = await prepare(origin, 'x');

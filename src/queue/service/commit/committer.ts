@@ -71,7 +71,8 @@ type Mode = 'parallel' | 'shared' | 'tentative' | 'ordered';
 
 interface Attempt {
   transaction: TransactionRef;
-  readonly identity: CommitIdentity | undefined;
+  /** An earlier attempt may have been applied, or may still reserve room. */
+  readonly followsAnother: boolean;
   /** Of each call. */
   readonly timeoutMs: number;
   /** A call ended without a response and was repeated. */
@@ -187,7 +188,9 @@ export class Committer {
     if (identity === undefined) {
       if (isOneAppend) return (await this.#publishAlone(part, plan.time)) ?? this.#commitAlone(part);
       const relayed = needsOffsets ? null : this.#relay.relay(plan);
-      return relayed === null ? this.#commitInGroup(plan) : ((await relayed) ?? this.#coordinate(plan));
+      return relayed === null
+        ? this.#commitInGroup(plan)
+        : ((await relayed) ?? this.#coordinate(plan, undefined, true));
     }
     if (isOneAppend && (identity.producerId !== null || part.batches.length === 0))
       return this.#commitAlone(part, identity);
@@ -222,12 +225,16 @@ export class Committer {
     return result.kind === 'error' && result.outcome === 'aborted' ? { ...result, isFinal: true } : result;
   }
 
-  async #coordinate(plan: SharablePlan, identity?: CommitIdentity): Promise<Committed> {
+  async #coordinate(
+    plan: SharablePlan,
+    identity?: CommitIdentity,
+    followsAnother = identity?.isRepeat === true,
+  ): Promise<Committed> {
     const sends = this.#sendsTo(plan.parts, 'queue');
     const mayDeadlock = sends.length > 1 && sends.filter((part) => this.#isLimited(part)).length > 1;
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {
       const mode = mayDeadlock ? (attempts === 0 ? 'tentative' : 'ordered') : 'parallel';
-      const result = await this.#commitCoordinated(plan, identity && [identity], mode);
+      const result = await this.#commitCoordinated(plan, identity && [identity], mode, followsAnother);
       if (result !== null) return result;
     }
     return aborted(INTERRUPTED);
@@ -273,7 +280,7 @@ export class Committer {
   async #commitAlone(part: PlannedPart, identity?: CommitIdentity): Promise<Committed> {
     const attempt: Attempt = {
       transaction: null,
-      identity,
+      followsAnother: identity?.isRepeat === true,
       timeoutMs: REQUEST_TIMEOUT_MS,
       isRepeated: false,
       hasFailed: false,
@@ -319,6 +326,7 @@ export class Committer {
     plan: Committable,
     identities: readonly CommitIdentity[] | undefined,
     mode: Mode,
+    followsAnother = false,
   ): Promise<Committed | null> {
     const { parts, bytes } = plan;
     const isShared = mode === 'shared';
@@ -334,7 +342,7 @@ export class Committer {
     const { transactionalId, producer } = open.value;
     const attempt: Attempt = {
       transaction: { transactionalId, producer, isTentative: isShared || mode === 'tentative' },
-      identity: identities?.[0],
+      followsAnother,
       timeoutMs: isShared ? SHARED_PREPARE_MS + router.context.streams.allowanceMs : REQUEST_TIMEOUT_MS,
       isRepeated: false,
       hasFailed: false,
@@ -427,11 +435,10 @@ export class Committer {
 
   /** One batch at a time, because a partition accepts any sequence number from a producer that it does not know. */
   async #append(part: PlannedPart, producer: CommitProducer, attempt: Attempt): Promise<QueueError | null> {
-    const { transaction } = attempt;
+    const { transaction, followsAnother: isRepeat } = attempt;
     const onRepeat = (): void => void (attempt.isRepeated = true);
     const isWhole = transaction === null && part.settlements.size > 0;
     const settles = isWhole ? { settlements: [...part.settlements], producer } : null;
-    const isRepeat = attempt.identity?.isRepeat === true;
     let sequence = 0;
     for (const planned of part.batches) {
       const { records, bytes } = planned;
@@ -467,7 +474,7 @@ export class Committer {
     if (result.value === 'ok') return null;
     if (result.value === 'fenced') return INTERRUPTED;
     const onlyAcks = settlements.every(([, runs]) => runs.every(({ settlement }) => settlement.kind === 'ack'));
-    const isRepeated = attempt.isRepeated || attempt.identity?.isRepeat === true;
+    const isRepeated = attempt.isRepeated || attempt.followsAnother;
     // As with a plain ack whose response was lost: the messages are finished, and the commit asked for nothing else.
     return transaction === null && isRepeated && onlyAcks && result.value === 'finished' ? null : LOCK_LOST;
   }
