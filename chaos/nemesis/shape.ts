@@ -306,6 +306,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
     ? {
         ...drawAdapters(random.fork('adapters'), onlyJobs),
         ...(upgradeAt === null && runsLeaks(random.fork('runs leaks'), options) && LEAKS),
+        ...(fixedAdapters?.scenarios?.includes('leaks') === true && LEAKS),
         ...(shape.storms && { rebuild: false }),
         ...fixedAdapters,
       }
