@@ -30,7 +30,7 @@ const SWEEP_MS = 1000;
 /**
  * Records of metadata that are committed in a virtual second, over some of them: more is a node that asks for one change after the other,
  * and back. Not counted are the records that create a topic, and those that the start of a node requires: each of its replicas
- * leaves the ISR and joins it again.
+ * leaves the ISR, reports its log position, and joins again.
  */
 const DECISIONS_MAX = 200;
 const DECISIONS_MS = 2000;
@@ -99,7 +99,7 @@ export class Bounds {
     const node = this.#cluster.node(number)?.node;
     if (node === undefined || this.#started.has(node) || !this.#cluster.isReady(number)) return;
     this.#started.add(node);
-    this.#required += 2 * node.hosting.all().length;
+    this.#required += 3 * node.hosting.all().length;
   }
 
   #sweep(): void {
