@@ -11,6 +11,7 @@ import {
   placementOf,
   queueMode,
   queueNumber,
+  refusedConfig,
   successorId,
   topicOfQueueName,
   topicReplicationFactor,
@@ -329,7 +330,7 @@ export function fitConfigs(
     const invalid =
       key === 'queue.mode' || key === 'replication'
         ? `a restore cannot change ${key}`
-        : (invalidTopicConfig(key, value) ?? invalidQueueConfigs(configs));
+        : (invalidTopicConfig(key, value) ?? invalidQueueConfigs(configs) ?? refusedConfig(source, [[key, value]]));
     if (invalid !== null) throw new BackupError('refused', `topic ${name}: ${invalid}`);
   }
   return configs;

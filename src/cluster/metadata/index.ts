@@ -5,7 +5,7 @@ export type { Broker, LossyReplica, MatchedTerm, MetadataImage, Partition, Repli
 export type { ConfigScope, Leadership, MetadataRecord, PartitionChanged } from './record.ts';
 export { decodeRecord, encodeRecord } from './record-codec.ts';
 export { hasReachedFloor, isBelowFloor } from './floor.ts';
-export { ineffectiveConfig, portableConfigs, portableOverridden } from './ineffective-configs.ts';
+export { ineffectiveConfig, portableConfigs, portableOverridden, refusedConfig } from './ineffective-configs.ts';
 export { isAllowedAtLevel } from './record-level.ts';
 export { applyRecords, withPosition } from './apply.ts';
 export type { ClusterEvent } from './cluster-events.ts';

@@ -1,6 +1,8 @@
 /** A config that can have no effect on its topic is refused when it is newly set. */
 import { expect, it } from 'vitest';
+import { fitConfigs } from '../../../src/backup/restore/plan.ts';
 import { portableConfigs, portableOverridden } from '../../../src/cluster/metadata/index.ts';
+import { applyRouting } from '../../../src/cluster/metadata/routing/index.ts';
 import { exportedLayers } from '../../../src/protocols/http/api/endpoints/layer-definitions.ts';
 import { CLUSTER, TierScene } from './tier-scene.ts';
 
@@ -43,6 +45,27 @@ it('an export leaves out a stored config without effect that an override hides',
   expect(portableOverridden(topic, topic.overridden)).toEqual(overridden);
   const declared = { vhost: '/', name: 't', topic: 't', arguments: {}, configs };
   expect(exportedLayers(scene.image, declared, topic).overridden).toEqual(overridden);
+});
+
+it.each([false, true])('an override that hides such a declared value can be removed (replaceAll: %s)', (replaceAll) => {
+  const scene = new TierScene();
+  const configs = { ...QUEUE, 'retention.ms': '60000' };
+  const queue = { vhost: '/', name: 't', topic: 't', durable: true, autoDelete: false, home: null, arguments: {} };
+  expect(scene.create('t', configs, RESTORED)).toBe('done');
+  const routing = applyRouting(scene.image.routing, { kind: 'declare-queue', queue: { ...queue, configs } });
+  scene.image = { ...scene.image, routing };
+  expect(scene.alter('t', { 'retention.ms': '-1' })).toBe('done');
+  expect(scene.alter('t', replaceAll ? {} : { 'retention.ms': null }, replaceAll)).toBe('done');
+  expect(scene.find('t').configs.get('retention.ms')).toBe('60000');
+});
+
+it.each(CASES)('a restore of a topic with %j refuses to set %s, and keeps a stored one', (mode, key, reason) => {
+  const restored = (stored, given) => {
+    const source = { name: 't', internal: false, configs: new Map(Object.entries({ ...mode, ...stored })) };
+    return fitConfigs(source, 't', 3, { configs: new Map(Object.entries(given)) });
+  };
+  expect(() => restored({}, { [key]: '5' })).toThrow(reason);
+  expect(restored({ [key]: '5' }, {}).get(key)).toBe('5');
 });
 
 it('a mirror copies what its source has stored', () => {

@@ -168,10 +168,12 @@ function changesOf(
   else if (isTransient({ configs: after }))
     return refusal('invalid-config', `${TRANSIENT} can be set only when a queue is created`);
   const altered = alteredConfigs(image, target.topic, named, change.replaceAll);
+  // A stored value also comes back into force when its override is removed.
+  const given = [...after].filter(([key, value]) => named.has(key) && target.configs.get(key) !== value);
   const conflict =
     invalidQueueConfigs(altered.configs) ??
     invalidKeyLimit(target.topic, target.topic.partitions.length, altered.configs) ??
-    newIneffectiveConfig(image, { ...target.topic, configs: altered.configs }, target.configs, defaults);
+    newIneffectiveConfig(image, target.topic, given, defaults);
   if (conflict !== null) return refusal('invalid-config', conflict);
   const records = layeredChanges(target.topic, altered);
   return refuseMirrored(image, target.scope, records) ?? records;

@@ -249,10 +249,10 @@ function configConflict(
 ): string | null {
   const candidate = { name: topic.name, internal: topic.internal, configs };
   // A restore or a mirror copies what its source has stored.
-  const stored = topic.importing !== undefined || context.areStreams === true ? configs : new Map<string, string>();
+  const given = topic.importing !== undefined || context.areStreams === true ? [] : configs;
   return (
     invalidKeyLimit(candidate, partitions) ??
-    newIneffectiveConfig(image, candidate, stored, context.defaults) ??
+    newIneffectiveConfig(image, candidate, given, context.defaults) ??
     invalidTiering(image, candidate, context)
   );
 }

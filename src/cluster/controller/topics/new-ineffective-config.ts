@@ -1,30 +1,24 @@
 /** Refuses a config that can have no effect on its topic, where a command sets it for the first time or changes it. */
-import { ineffectiveConfig, topicConfig, topicConfigDefinition } from '../../metadata/index.ts';
+import { refusedConfig, topicConfig } from '../../metadata/index.ts';
 import type { MetadataImage, Topic } from '../../metadata/index.ts';
 import type { ControllerDefaults } from '../commands/decision.ts';
 
-type Configs = ReadonlyMap<string, string>;
-
 const UNSET = { configs: new Map<string, string>() };
 
-/** The reason for the first such config, or null. `stored` is what the topic had before. */
+/** The reason for the first such config among those that the command gives a new value, or null. */
 export function newIneffectiveConfig(
   image: MetadataImage,
   topic: Pick<Topic, 'configs' | 'internal'>,
-  stored: Configs,
+  given: Iterable<readonly [string, string]>,
   defaults: ControllerDefaults,
 ): string | null {
   if (topic.internal) return null;
-  for (const [key, value] of topic.configs) {
-    const reason = stored.get(key) === value ? null : ineffectiveConfig(topic, key, value);
-    if (reason !== null && !isDefault(image, key, value, defaults)) return reason;
-  }
-  return null;
+  const chosen = [...given].filter(([key, value]) => !isClusterDefault(image, key, value, defaults));
+  return refusedConfig(topic, chosen);
 }
 
-/** Tools send Kafka's defaults with each new topic, and write back all that DescribeConfigs has shown them. */
-function isDefault(image: MetadataImage, key: string, value: string, defaults: ControllerDefaults): boolean {
-  if (value === topicConfigDefinition(key)?.default) return true;
+/** Tools write back all that DescribeConfigs has shown them. */
+function isClusterDefault(image: MetadataImage, key: string, value: string, defaults: ControllerDefaults): boolean {
   if (!key.startsWith('retention.')) return false;
   const ofNodes = defaults.retention?.(image, key === 'retention.ms' ? 'ms' : 'bytes');
   return (

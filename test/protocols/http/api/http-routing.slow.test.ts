@@ -73,6 +73,20 @@ it('names the arguments of quorum queues as skipped only on other queues', async
   ]);
 });
 
+it("refuses a config without effect before it applies the file's own cluster configs", async () => {
+  const { ok, send } = await start();
+  await ok('POST /definitions', { version: 1, clusterConfigs: { 'log.retention.ms': '5000' } });
+  const before = await ok('GET /definitions');
+  const { status } = await send('POST /definitions', {
+    version: 1,
+    clusterConfigs: { 'log.retention.ms': '6000' },
+    topics: [{ name: 'jobs', configs: { 'queue.mode': 'queue', 'retention.ms': '5000' } }],
+    exchanges: [{ name: 'events', type: 'topic' }],
+  });
+  expect(status).toBe(409);
+  expect(await ok('GET /definitions')).toEqual(before);
+});
+
 it('changes nothing if one item of the file is bad', async () => {
   const { ok, send } = await start();
   const faults = [
@@ -82,6 +96,8 @@ it('changes nothing if one item of the file is bad', async () => {
     ['queues', [{ name: 'q', vhost: 'typo' }], 'vhost typo not found'],
     ['queues', [{ name: 'q', arguments: { 'x-message-ttl': '5s' } }], 'x-message-ttl'],
     ['queues', [{ name: 'q', configs: { 'queue.lock.ms': 'long' } }], 'queue.lock.ms'],
+    ['queues', [{ name: 'q', configs: { 'retention.ms': '5' } }], 'no effect on a queue'],
+    ['queues', [{ name: 's', type: 'stream', configs: { 'queue.ttl.ms': '5' } }], 'needs a topic that was created'],
     ['bindings', [{ source: 'events', vhost: 'shop', destination: 'none' }], "no queue 'none'"],
     ['policies', [{ name: 'f', pattern: '', definition: { 'federation-upstream-set': 'all' } }], 'federation'],
     ['policies', [{ ...FILE.policies[0], priority: 2 }], 'twice'],

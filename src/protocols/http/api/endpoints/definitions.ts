@@ -122,9 +122,10 @@ function configStep(
   demand(call, 'describe-configs', kind, name);
   const resource: ResourceName = kind === 'cluster' ? { kind: 'broker', node: null } : { kind, name };
   // A tube that has become an ordinary queue since the export stays one.
-  const changes = Object.entries(withUnits(wanted)).flatMap(([key, value]) =>
-    current?.get(key) === value || (kind === 'topic' && key === TRANSIENT) ? [] : [{ key, value }],
+  const pending = Object.entries(withUnits(wanted)).filter(
+    ([key, value]) => current?.get(key) !== value && !(kind === 'topic' && key === TRANSIENT),
   );
+  const changes = pending.map(([key, value]) => ({ key, value }));
   if (changes.length === 0) return { kind, name, action: 'unchanged', changes: [], error: null };
   const texts = changes.map(({ key, value }) => `${key}: ${current?.get(key) ?? 'default'} -> ${value}`);
   const mode = current?.get(QUEUE_MODE);
@@ -135,9 +136,8 @@ function configStep(
     name,
     action: 'update',
     changes: texts,
-    error: null,
+    error: kind === 'topic' ? refusalOfIneffective(mode, pending) : null,
     apply: () => failureOf(new AdminClient(call.kafka()).alterConfigs(resource, changes)),
-    ...(kind === 'topic' && { validate: () => refusalOfIneffective(call, name, changes) }),
   };
 }
 
@@ -158,7 +158,7 @@ function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs
       name,
       action: 'create',
       changes: [],
-      error: null,
+      error: refusalOfIneffective(wanted.configs[QUEUE_MODE], Object.entries(wanted.configs)),
       apply: create(false),
       validate: create(true),
     };

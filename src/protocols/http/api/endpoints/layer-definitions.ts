@@ -5,6 +5,7 @@ import {
   ineffectiveConfig,
   portableOverridden,
   QUEUE_MODE,
+  refusedConfig,
   topicConfigDefinition,
 } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
@@ -69,28 +70,14 @@ export function splitLayers(
 }
 
 /**
- * For a dry run: has the controller judge the changes that may have no effect on a topic. Other changes can depend on earlier items of
- * the file, which a dry run does not apply.
- *
- * @param mode the queue mode with which the import creates the topic if it is missing
+ * Why a file must not set these configs on a topic with this queue mode, or null. Unlike the controller, it does not accept the
+ * cluster's defaults, which the same file can change.
  */
-export async function refusalOfIneffective(
-  call: ApiCall,
-  name: string,
-  changes: readonly Readonly<Record<'key' | 'value', string>>[],
-  mode?: string,
-): Promise<string | null> {
-  const topic = call.node.image().topicsByName.get(name);
-  const current = topic?.configs ?? new Map(mode === undefined ? [] : [[QUEUE_MODE, mode]]);
-  const doubtful = changes.filter(({ key, value }) => ineffectiveConfig({ configs: current }, key, value) !== null);
-  if (doubtful.length === 0) return null;
-  const admin = new AdminClient(call.kafka());
-  const configs = Object.fromEntries([...current, ...doubtful.map(({ key, value }) => [key, value] as const)]);
-  const checked: Promise<unknown> =
-    topic === undefined
-      ? admin.createTopic({ name, partitions: null, replicationFactor: null, configs }, { validateOnly: true })
-      : admin.alterConfigs({ kind: 'topic', name }, doubtful, { validateOnly: true });
-  return (await orClientError(checked.then(() => null)))?.message ?? null;
+export function refusalOfIneffective(
+  mode: string | undefined,
+  given: Iterable<readonly [string, string]>,
+): string | null {
+  return refusedConfig({ configs: new Map(mode === undefined ? [] : [[QUEUE_MODE, mode]]) }, given);
 }
 
 /** Extends the step of a queue by the overrides that are not in force yet. */
@@ -99,7 +86,8 @@ export function withOverrides(call: ApiCall, step: Step, name: string, overrides
   const topic = image.topicsByName.get(name);
   const current = (key: string): string | undefined =>
     topic && (topic.configs.get(key) ?? configLayers(image, topic)?.overrides.get(key));
-  const changes = Object.entries(overrides).flatMap(([key, value]) => (current(key) === value ? [] : { key, value }));
+  const pending = Object.entries(overrides).filter(([key, value]) => current(key) !== value);
+  const changes = pending.map(([key, value]) => ({ key, value }));
   if (changes.length === 0 || step.error !== null) return step;
   const alter = async (): Promise<string | null> => {
     const altered = new AdminClient(call.kafka()).alterConfigs({ kind: 'topic', name }, changes);
@@ -110,6 +98,6 @@ export function withOverrides(call: ApiCall, step: Step, name: string, overrides
     action: step.action === 'create' ? 'create' : 'update',
     changes: [...step.changes, ...changes.map(({ key, value }) => `${key}: ${current(key) ?? 'default'} -> ${value}`)],
     apply: async () => (await step.apply?.()) ?? alter(),
-    validate: async () => (await step.validate?.()) ?? refusalOfIneffective(call, name, changes, mode),
+    error: refusalOfIneffective(topic === undefined ? mode : topic.configs.get(QUEUE_MODE), pending),
   };
 }

@@ -25,7 +25,13 @@ import { argumentsOf, inSession, routingOf } from '../routing-calls.ts';
 import type { Definitions } from '../schemas/index.ts';
 import { demand, skipped } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
-import { exportedLayers, impliedOverridden, splitLayers, withOverrides } from './layer-definitions.ts';
+import {
+  exportedLayers,
+  impliedOverridden,
+  refusalOfIneffective,
+  splitLayers,
+  withOverrides,
+} from './layer-definitions.ts';
 import { exportedMetadata, exportParameters, parameterItems, skippedParameters } from './parameter-definitions.ts';
 import type { ParameterItem } from './parameter-definitions.ts';
 import { inVhost } from './unsupported-definitions.ts';
@@ -239,11 +245,14 @@ export class RoutingImport {
     const step = this.#step('queue', inVhost(name, vhost), { kind: 'declare-queue', queue }, () =>
       inSession(this.#call, vhost, (session) => session.declareQueue({ ...declaration, configs: declared })),
     );
-    const error = step.apply === undefined ? step.error : this.#invalidTopic(queue, declared);
+    const mode = isStream(given) ? undefined : 'queue';
+    const error =
+      step.apply === undefined
+        ? step.error
+        : (this.#invalidTopic(queue, declared) ?? refusalOfIneffective(mode, Object.entries(declared)));
     const changes = Object.keys(mayOverride ? {} : overridden).map(
       (key) => `${key} is not set as an override: that needs alter-configs`,
     );
-    const mode = isStream(given) ? undefined : 'queue';
     return withOverrides(this.#call, { ...step, changes, error }, queue.topic, overrides, mode);
   }
 
