@@ -16,7 +16,7 @@ import type {
 import { QUEUE_GROUP } from '../engine/index.ts';
 import { LEADERSHIP_LOST, mapResult, notWithin, ok, queueError } from '../service/index.ts';
 import type { LeaderCall, MessageId, Result } from '../service/index.ts';
-import { withFailedHolders } from './admin/failed-jobs.ts';
+import { haveLetters, withFailedHolders } from './admin/failed-jobs.ts';
 import type { FoundJob } from './admin/failed-jobs.ts';
 import type { Call, Operation, OperationContext } from './operation.ts';
 
@@ -163,6 +163,7 @@ export class Deduplication {
         const result = await this.#probe({ topicId, partition }, jobs);
         return result.kind === 'ok' ? result.value : null;
       },
+      haveLetters: (ids) => haveLetters(this.#context, topicId, ids),
       idsMax,
       onEvicted: () => {
         if (clock.now() < this.#warnAt) return;

@@ -17,8 +17,9 @@ import type { IdRows } from './id-rows.ts';
 import { appendClaims } from './id-scanner.ts';
 import type { ScannedBatch } from './id-scanner.ts';
 import { JobCollector } from './job-collector.ts';
+import type { CollectorLink } from './job-collector.ts';
 import { resolveConflicts } from './job-probe.ts';
-import type { JobPlace, JobProbe, JobStage, Resolutions } from './job-probe.ts';
+import type { JobPlace, JobStage, Resolutions } from './job-probe.ts';
 
 /** Messages that one turn or one call decides. */
 const CLAIMS_MAX = 4096;
@@ -26,11 +27,10 @@ const SWEEP_MS = 1000;
 const RETRY_MS = millis(100);
 
 /** What it needs from the node. The calls resolve to null or false if they failed, and may be repeated. */
-export interface DedupeLink {
+export interface DedupeLink extends CollectorLink {
   windowMs(): number;
   claim(rows: IdRows): Promise<Duplicates | null>;
   replace(partition: number, offsets: readonly number[]): Promise<boolean>;
-  readonly probe: JobProbe;
   /** How many ids the topic may remember. */
   idsMax(): number;
   onEvicted(): void;
@@ -111,7 +111,7 @@ export class Deduplicator {
     this.#link = link;
     this.#hash = new IdHash(host.partition.id.topicId);
     this.#jobHash = new IdHash(host.partition.id.topicId, 'job');
-    this.#collector = new JobCollector(host, link.probe);
+    this.#collector = new JobCollector(host, link);
   }
 
   /** Ids that this partition remembers for its topic. */

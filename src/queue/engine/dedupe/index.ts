@@ -5,8 +5,9 @@ export { applyToMessages, DedupeState, duplicateChanges } from './dedupe-state.t
 export type { KnownDuplicates } from './dedupe-state.ts';
 export { Deduplicator } from './deduplicator.ts';
 export type { DedupeLink } from './deduplicator.ts';
+export { IdHash } from './id-hash.ts';
 export { IDS_MAX } from './id-owner.ts';
-export type { IdRows } from './id-rows.ts';
+export type { HashedId, IdRows } from './id-rows.ts';
 export { idUseOf } from './id-scanner.ts';
 export type { IdUse } from './id-scanner.ts';
 export type { JobPlace, JobStage } from './job-probe.ts';

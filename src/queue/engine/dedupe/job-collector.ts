@@ -1,7 +1,12 @@
-/** Finds the job ids whose jobs are gone, in passes over the rows, so that the owner can drop them like ended windows. */
+/**
+ * Finds the job ids whose jobs are gone, in passes over the rows, so that the owner can drop them like ended windows.
+ *
+ * An id stays while a dead letter has it. A lookup would otherwise take that letter's job for the last one with the id.
+ */
 import type { Clock } from '../../../../storage/index.ts';
 import { longNow } from '../../../platform/ports/index.ts';
 import type { IdOwner, JobRow } from './id-owner.ts';
+import type { HashedId } from './id-rows.ts';
 import { jobsIn } from './job-probe.ts';
 import type { JobProbe } from './job-probe.ts';
 
@@ -16,9 +21,15 @@ interface CollectorHost {
   schedule(): void;
 }
 
+export interface CollectorLink {
+  readonly probe: JobProbe;
+  /** For each id, whether a dead letter of the queue may have it. Null if the call failed. */
+  haveLetters(ids: readonly HashedId[]): Promise<readonly boolean[] | null>;
+}
+
 export class JobCollector {
   readonly #host: CollectorHost;
-  readonly #probe: JobProbe;
+  readonly #link: CollectorLink;
   /** The chunks that the current pass has yet to examine. */
   #pass: { next: number; readonly last: number } | null = null;
   #passAt: number;
@@ -26,9 +37,9 @@ export class JobCollector {
   #isProbing = false;
   #gone: JobRow[] = [];
 
-  constructor(host: CollectorHost, probe: JobProbe) {
+  constructor(host: CollectorHost, link: CollectorLink) {
     this.#host = host;
-    this.#probe = probe;
+    this.#link = link;
     this.#passAt = longNow(host.clock) + AGE_MIN_MS;
   }
 
@@ -47,11 +58,13 @@ export class JobCollector {
 
   async #examine(rows: readonly JobRow[]): Promise<void> {
     this.#isProbing = true;
-    const gone = await jobsIn(this.#probe, rows, ['gone', 'lost']);
+    const gone = await jobsIn(this.#link.probe, rows, ['gone', 'lost']);
+    const ended = rows.filter((row) => gone?.has(row) === true);
+    const haveLetters = ended.length === 0 ? [] : await this.#link.haveLetters(ended);
     this.#isProbing = false;
-    if (gone === null) return this.#endPass();
-    this.#gone = rows.filter((row) => gone.has(row));
-    this.#kept += rows.length - gone.size;
+    if (gone === null || haveLetters === null) return this.#endPass();
+    this.#gone = ended.filter((_row, at) => haveLetters[at] !== true);
+    this.#kept += rows.length - this.#gone.length;
     this.#host.schedule();
   }
 

@@ -1,11 +1,12 @@
 /** A failed job as its dead letter describes it. Its own queue forgets it much sooner. */
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { readDeadLetter } from '../../../message/index.ts';
+import type { HashedId } from '../../engine/dedupe/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type { Cause } from '../../engine/index.ts';
 import { ok, payloadBytes, RESPONSE_BYTES_MAX } from '../../service/index.ts';
 import type { Job, MessageId, PeekedMessage, Result } from '../../service/index.ts';
-import type { Call } from '../operation.ts';
+import type { Call, OperationContext } from '../operation.ts';
 import { LetterFinder } from './letter-finder.ts';
 import type { FoundLetter } from './letter-finder.ts';
 import { deadLetterQueues } from './places.ts';
@@ -76,6 +77,19 @@ export async function withLetters(
     filled.push(whole);
   }
   return ok(filled);
+}
+
+/** For each of a queue's job ids, whether a lookup may find a dead letter with it. Null if a leader did not respond. */
+export async function haveLetters(
+  context: OperationContext,
+  topicId: string,
+  ids: readonly HashedId[],
+): Promise<readonly boolean[] | null> {
+  const topic = context.image().topicsById.get(topicId);
+  if (topic === undefined) return null;
+  const queues = readableQueues({ context, topic, group: QUEUE_GROUP, access: null, caller: null });
+  const found = await LetterFinder.of(context).mayHave(queues, ids);
+  return found.kind === 'ok' ? found.value : null;
 }
 
 /** @param holders for each id, the last job that the queue knows to have taken it */

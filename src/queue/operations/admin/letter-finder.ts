@@ -6,12 +6,13 @@ import { readDeadLetter } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { hasFields, isCount } from '../../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../../replication/rpc/index.ts';
+import type { HashedId } from '../../engine/dedupe/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type { Subscription } from '../../engine/index.ts';
 import { blameDamage, LEADERSHIP_LOST, ok } from '../../service/index.ts';
 import type { LeaderCall, MessageId, PartitionRef, Result } from '../../service/index.ts';
 import type { Call, OperationContext } from '../operation.ts';
-import { jobIdKey, keysOf, LetterIndex, originKey } from './letter-index.ts';
+import { hashedIdKey, jobIdKey, keysOf, LetterIndex, originKey } from './letter-index.ts';
 import type { EntryBudget } from './letter-index.ts';
 
 /** 16 MiB. A letter takes two if it has a job id. */
@@ -65,9 +66,10 @@ async function matchOf(
   for (const candidate of index.candidates(key)) {
     const read = await subscription.peek([candidate]);
     if (read === null) return null;
-    const message = read.find((each) => keysOf(each).includes(key));
+    const [message] = read;
     const letter = message && readDeadLetter(message.record.headers);
     if (message === undefined || letter === null || letter === undefined) continue;
+    if (!(await keysOf(subscription, message)).includes(key)) continue;
     if (!isMeant(await subscription.forwardedFrom(candidate))) continue;
     const [{ offset, appendedAt, state }, { origin }] = [message, letter];
     const isLeaving = state === 'forwarding' && message.cause === 'redrive';
@@ -76,12 +78,18 @@ async function matchOf(
   return 'missing';
 }
 
+const areKeys = (keys: unknown): boolean => Array.isArray(keys) && keys.every((key) => typeof key === 'string');
+
+const partitionsOf = (queues: readonly Topic[]): readonly PartitionRef[] =>
+  queues.flatMap(({ id, partitions }) => partitions.map(({ index }) => ({ topicId: id, partition: index })));
+
 const finders = new WeakMap<OperationContext, LetterFinder>();
 
 export class LetterFinder {
   /** Resolves once these letters are no longer being redriven, or after a short time. */
   readonly untilLeft: LeaderCall<readonly number[], true>;
   readonly #find: LeaderCall<FindRequest, FindResponse>;
+  readonly #mayHave: LeaderCall<readonly string[], readonly boolean[] | 'behind'>;
   readonly #context: OperationContext;
   readonly #indexes = new Map<Subscription, LetterIndex>();
   readonly #budget: EntryBudget = { left: ENTRIES_MAX };
@@ -93,10 +101,17 @@ export class LetterFinder {
   private constructor(context: OperationContext) {
     this.#context = context;
     const isFind = hasFields({
-      keys: (keys) => Array.isArray(keys) && keys.every((key) => typeof key === 'string'),
+      keys: areKeys,
       topicId: (id) => typeof id === 'string',
     });
     this.#find = this.#define('letters-find', isFind, (letters, request) => this.#serve(letters, request));
+    this.#mayHave = this.#define('letters-may-have', areKeys, async (letters, keys: readonly string[]) => {
+      const index = this.#indexOf(letters);
+      const progress = await index.advance();
+      if (progress !== 'current') return progress;
+      const found = keys.map((key) => index.candidates(key).next().done !== true);
+      return letters.closed ? null : found;
+    });
     this.untilLeft = this.#define(
       'letters-left',
       (offsets) => Array.isArray(offsets) && offsets.every(isCount),
@@ -117,10 +132,7 @@ export class LetterFinder {
     const letters = jobs.map((): FoundLetter | null => null);
     if (this.#context.image().featureLevel < FeatureLevel.V10) return ok({ letters, isPartial: true });
     const keys = jobs.map((job) =>
-      typeof job === 'string' ? jobIdKey(group, topic.name, job) : originKey(group, { ...job, topic: topic.name }),
-    );
-    const places = queues.flatMap(({ id, partitions }) =>
-      partitions.map(({ index }) => ({ topicId: id, partition: index })),
+      typeof job === 'string' ? jobIdKey(group, topic.id, job) : originKey(group, { ...job, topic: topic.name }),
     );
     let isPartial = false;
     const ask = async (place: PartitionRef): Promise<Result<null>> => {
@@ -132,8 +144,24 @@ export class LetterFinder {
         if (match !== null && match.appendedAt >= (letters[at]?.appendedAt ?? 0)) letters[at] = { ...place, ...match };
       return ok(null);
     };
-    const results = await Promise.all(keys.length === 0 ? [] : places.map(ask));
+    const results = await Promise.all(keys.length === 0 ? [] : partitionsOf(queues).map(ask));
     return results.find((result) => result.kind === 'error') ?? ok({ letters, isPartial });
+  }
+
+  /** For each job id, whether a letter may have it. It asks only the indexes, so a yes can be wrong. */
+  async mayHave(queues: readonly Topic[], ids: readonly HashedId[]): Promise<Result<readonly boolean[]>> {
+    const keys = ids.map((id) => hashedIdKey(QUEUE_GROUP, id));
+    const ask = async (place: PartitionRef): Promise<Result<readonly boolean[]>> => {
+      const response = await this.#mayHave(place, keys);
+      if (response.kind === 'error') return response.code === 'not-found' ? ok([]) : response;
+      return response.value === 'behind' ? ask(place) : ok(response.value);
+    };
+    const isServed = this.#context.image().featureLevel >= FeatureLevel.V10;
+    const results = await Promise.all(isServed ? partitionsOf(queues).map(ask) : []);
+    return (
+      results.find((result) => result.kind === 'error') ??
+      ok(keys.map((_key, at) => results.some((result) => result.kind === 'ok' && result.value[at] === true)))
+    );
   }
 
   async #serve(

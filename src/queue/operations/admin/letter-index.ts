@@ -5,6 +5,8 @@
  */
 import { labelOf, readDeadLetter } from '../../../message/index.ts';
 import type { Origin } from '../../../message/index.ts';
+import { IdHash } from '../../engine/dedupe/index.ts';
+import type { HashedId } from '../../engine/dedupe/index.ts';
 import { hashOf, QUEUE_GROUP } from '../../engine/index.ts';
 import type { PeekedMessage, Subscription } from '../../engine/index.ts';
 
@@ -28,14 +30,28 @@ export interface EntryBudget {
 
 export const originKey = (group: string, { topic, partition, offset }: Origin): string =>
   JSON.stringify([topic, group, partition, offset]);
-export const jobIdKey = (group: string, topic: string, jobId: string): string => JSON.stringify([topic, group, jobId]);
+/** It is made of the hash, because the owner of a queue's job ids knows nothing else of them. */
+export const hashedIdKey = (group: string, { hashA, hashB, hashC }: HashedId): string =>
+  JSON.stringify([group, hashA, hashB, hashC]);
 
-/** Empty unless the message is a dead letter. */
-export function keysOf({ record: { headers } }: PeekedMessage): readonly string[] {
-  const letter = readDeadLetter(headers);
+export function jobIdKey(group: string, topicId: string, jobId: string): string {
+  const [id, bytes] = [{ hashA: 0, hashB: 0, hashC: 0 }, Buffer.from(jobId)];
+  new IdHash(topicId, 'job').fill(id, bytes, 0, bytes.length, false);
+  return hashedIdKey(group, id);
+}
+
+/** Empty unless the message is a dead letter. Its job id counts only if its batch tells which topic it came from. */
+export async function keysOf(letters: Subscription, { offset, record }: PeekedMessage): Promise<readonly string[]> {
+  const letter = readDeadLetter(record.headers);
   if (letter === null) return [];
-  const [{ origin }, group, { jobId }] = [letter, letter.group ?? QUEUE_GROUP, labelOf(headers)];
-  return [originKey(group, origin), ...(jobId === null ? [] : [jobIdKey(group, origin.topic, jobId)])];
+  const [{ origin }, group, { jobId }] = [letter, letter.group ?? QUEUE_GROUP, labelOf(record.headers)];
+  const source = jobId === null ? null : await letters.forwardedFrom(offset);
+  return [originKey(group, origin), ...(jobId === null || source === null ? [] : [jobIdKey(group, source, jobId)])];
+}
+
+interface KeyedLetter {
+  readonly offset: number;
+  readonly keys: readonly string[];
 }
 
 const firstEntryOf = (key: string): number => (hashOf(key) % 2 ** 32) * SPAN;
@@ -92,8 +108,10 @@ export class LetterIndex {
     for (let pages = 0; pages < PAGES_PER_STEP; pages += 1) {
       const offsets = subscription.list(null, this.#next, PAGE.letters).map(({ offset }) => offset);
       const messages = offsets.length === 0 ? [] : await subscription.peek(offsets, PAGE.bytes);
+      const keyed: KeyedLetter[] = [];
+      for (const each of messages ?? []) keyed.push({ offset: each.offset, keys: await keysOf(subscription, each) });
       if (messages === null || subscription.closed) return null;
-      this.#add(messages);
+      this.#add(keyed);
       const last = messages.at(-1)?.offset ?? offsets.at(-1);
       if (last !== undefined) this.#next = last + 1;
       if (offsets.length < PAGE.letters && last === offsets.at(-1)) return 'current';
@@ -101,15 +119,15 @@ export class LetterIndex {
     return 'behind';
   }
 
-  #add(messages: readonly PeekedMessage[]): void {
-    for (let rest = messages; rest[0] !== undefined;) {
+  #add(letters: readonly KeyedLetter[]): void {
+    for (let rest = letters; rest[0] !== undefined;) {
       const [tail, { offset: first }] = [this.#chunks.at(-1), rest[0]];
       const continues = tail !== undefined && tail.entries.length < CHUNK_ENTRIES && first - tail.base < SPAN;
       if (continues) this.#chunks.pop();
       else this.#makeRoom();
       const base = continues ? tail.base : first;
       const fitting = rest.filter(({ offset }) => offset - base < SPAN);
-      const added = fitting.flatMap((each) => keysOf(each).map((key) => firstEntryOf(key) + each.offset - base));
+      const added = fitting.flatMap((each) => each.keys.map((key) => firstEntryOf(key) + each.offset - base));
       const entries = Float64Array.from([...(continues ? tail.entries : []), ...added]).sort();
       this.#chunks.push({ base, last: fitting.at(-1)?.offset ?? first, entries });
       this.#budget.left -= added.length;
