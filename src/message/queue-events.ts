@@ -14,6 +14,9 @@ export const EVENT_LIMITS = {
   waitMs: 5000,
 } as const;
 
+/** The one name of all callers that keep nothing but a position. The leaders hold as much log for it as for the slowest listener. */
+export const SHARED_LISTENER = 'shared-polls';
+
 /**
  * The next record to read, and how many of its events have been seen. `term` is that of the last record that was read, and
  * `subscription` the id of the subscription in this partition. Each of these two is -1 if it is not known.

@@ -5,7 +5,7 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
-import { EVENT_LIMITS, NO_LABEL } from '../../../message/index.ts';
+import { EVENT_LIMITS, NO_LABEL, SHARED_LISTENER } from '../../../message/index.ts';
 import type { EventCursor, EventPage, JobLabel } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { DeliveryMemory } from './delivery-memory.ts';
@@ -29,7 +29,12 @@ interface Listener {
   /** It has read the log below this offset. */
   offset: number;
   seenAt: number;
-  wake: (() => void) | null;
+  /** Only the shared listener has more than one. */
+  readonly waits: Set<() => void>;
+}
+
+function wakeAll({ waits }: Listener): void {
+  for (const wake of waits) wake();
 }
 
 /** The page ends where the labels do, unless there are none at all. */
@@ -57,7 +62,7 @@ export class LedEvents implements SubscriptionEvents {
     this.#memory = memory;
     for (const key of host.stored.notes.keys())
       if (key.startsWith(LISTENER_NOTE))
-        this.#listeners.set(key.slice(LISTENER_NOTE.length), { offset: 0, seenAt: clock.now(), wake: null });
+        this.#listeners.set(key.slice(LISTENER_NOTE.length), { offset: 0, seenAt: clock.now(), waits: new Set() });
   }
 
   /** The log start must not pass this offset. It also forgets the listeners that have gone. */
@@ -112,27 +117,28 @@ export class LedEvents implements SubscriptionEvents {
   wait(name: string, offset: number, waitMs: number): Promise<void> {
     const { partition } = this.#host;
     const listener = this.#listeners.get(name);
-    listener?.wake?.();
+    if (listener !== undefined && name !== SHARED_LISTENER) wakeAll(listener);
     if (listener === undefined || this.#host.closed || partition.highWatermark > offset) return Promise.resolve();
     return new Promise((resolve) => {
       const wake = (): void => {
         timer.cancel();
         partition.unwatch(check);
-        listener.wake = null;
+        listener.waits.delete(wake);
         resolve();
       };
       const check = (): void => (partition.highWatermark > offset ? wake() : undefined);
       const timer = this.#clock.setTimer(millis(waitMs), wake);
       partition.watch(check);
-      listener.wake = wake;
+      listener.waits.add(wake);
     });
   }
 
   close(): void {
-    for (const { wake } of this.#listeners.values()) wake?.();
+    for (const listener of this.#listeners.values()) wakeAll(listener);
   }
 
-  #register(name: string, offset: number): boolean {
+  #register(name: string, readBelow: number): boolean {
+    const offset = name === SHARED_LISTENER ? 0 : readBelow;
     const [listeners, seenAt] = [this.#listeners, this.#clock.now()];
     this.#moveBound(seenAt);
     const known = listeners.get(name);
@@ -142,7 +148,7 @@ export class LedEvents implements SubscriptionEvents {
     }
     if (listeners.size >= EVENT_LIMITS.listeners) this.#expire(seenAt);
     if (listeners.size >= EVENT_LIMITS.listeners) return false;
-    listeners.set(name, { offset, seenAt, wake: null });
+    listeners.set(name, { offset, seenAt, waits: new Set() });
     this.#host.putNote(LISTENER_NOTE + name, PRESENT);
     return true;
   }
@@ -153,9 +159,9 @@ export class LedEvents implements SubscriptionEvents {
   }
 
   #expire(now: number): void {
-    for (const [name, { seenAt, wake }] of this.#listeners) {
-      if (now - seenAt < EVENT_LIMITS.holdMs) continue;
-      wake?.();
+    for (const [name, listener] of this.#listeners) {
+      if (now - listener.seenAt < EVENT_LIMITS.holdMs) continue;
+      wakeAll(listener);
       this.#listeners.delete(name);
       this.#host.putNote(LISTENER_NOTE + name, null);
     }

@@ -1,5 +1,6 @@
 /** What a worker in any language does over HTTP: postponing, waiting for children, and following events. */
 import { expect, it } from 'vitest';
+import { SHARED_LISTENER } from '../../../../src/message/index.ts';
 import { serveApi } from '../../../rigs/http-api-rig.ts';
 import { withClient } from '../../../rigs/job-rig.ts';
 
@@ -52,4 +53,24 @@ it('follows the events of all partitions in pages, and resumes at a position', (
     const idsOf = (some) => new Set(some.map(({ id }) => id));
     expect([rest.length, idsOf(rest)]).toEqual([3, idsOf(events.slice(3))]);
     expect(await send('GET /queues/q/events?from=x')).toMatchObject({ status: 400 });
+  }));
+
+it('takes one place for all who poll by a position, and lets them wait side by side', () =>
+  withClient({}, async ({ client, run, cluster }) => {
+    const { ok } = serveApi(cluster);
+    const queue = await run(client.queue('q'));
+    const { next } = await ok('GET /queues/q/events');
+    queue.work(() => undefined);
+    await run(queue.send(1));
+    const [{ position }] = (await ok(`GET /queues/q/events?wait=5s&from=${next}`)).events;
+    for (let polls = 0; polls < 1001; polls += 1) await ok(`GET /queues/q/events?from=${position}`);
+    const { events } = cluster.node(1).node.queueEngine.leader(cluster.replica(1, 'q', 0)).subscription('');
+    const { offset } = await run(queue.send(2));
+    await cluster.run(1000);
+    const [ended, end] = [[], cluster.replica(1, 'q', 0).highWatermark];
+    for (const caller of [1, 2]) void events.wait(SHARED_LISTENER, end, 2000).then(() => ended.push(caller));
+    await cluster.run(1000);
+    expect(ended).toEqual([]);
+    expect((await ok(`GET /queues/q/events?from=${position}`)).events).toMatchObject([{ id: `q:0:${offset}` }]);
+    await run(queue.listen(() => undefined));
   }));

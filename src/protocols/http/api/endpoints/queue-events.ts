@@ -3,9 +3,10 @@ import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { parsePosition, positionsIn } from '../../../../client/index.ts';
 import type { EventPosition } from '../../../../client/index.ts';
-import { decodeReport, EVENT_LIMITS, EVENT_TYPES, FIRST_CURSOR, NO_LABEL } from '../../../../message/index.ts';
+import { decodeReport, EVENT_LIMITS, EVENT_TYPES, FIRST_CURSOR, NO_LABEL, SHARED_LISTENER } from '../../../../message/index.ts';
 import type { EventPages, LoggedEvent } from '../../../../message/index.ts';
 import { reportJson } from '../../../../operations/index.ts';
+import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { sleep } from '../../../../platform/ports/index.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
@@ -17,8 +18,6 @@ import { milliseconds } from './messages.ts';
 const WAIT_MS_MAX = 30_000;
 /** Between two reads that brought no event while a partition was unavailable. */
 const OUTAGE_PAUSE_MS = 100;
-/** `next` is a position, followed by the name under which the leaders keep the log for its caller. */
-const NEXT = /^(.*)~([\w-]{12})$/;
 
 const Events = Type.Object({
   events: Type.Array(
@@ -109,8 +108,10 @@ const events = endpoint({
     const [{ from, wait, limit }, { clock, random }] = [call.query, call.node.options.ports];
     const waitMs = milliseconds('wait', wait);
     if (waitMs > WAIT_MS_MAX) throw new ApiError(400, `wait: ${wait} is longer than 30s`);
-    const [, text = from, listener = Buffer.from(random.bytes(9)).toString('base64url')] = NEXT.exec(from ?? '') ?? [];
-    let position = text === undefined ? undefined : positionOf(text);
+    // An older leader would let the callers of one name end each other's waits.
+    const isShared = call.node.image().featureLevel >= FeatureLevel.V10;
+    const listener = isShared ? SHARED_LISTENER : Buffer.from(random.bytes(9)).toString('base64url');
+    let position = from === undefined ? undefined : positionOf(from);
     const [operations, source] = [await operationsOf(call, ['consumer_byte_rate', 0]), sourceOf(call)];
     const deadline = clock.now() + waitMs;
     for (let leftMs = 0; ;) {
@@ -124,7 +125,7 @@ const events = endpoint({
       [position, leftMs] = [end, Math.ceil(deadline - clock.now())];
       if (read.events.length + read.gaps.length > 0 || leftMs <= 0 || call.request.isGone?.() === true) {
         accountOf(call).charge('consumer_byte_rate', JSON.stringify(read.events).length);
-        return { ...read, next: `${positionsIn(end, 0)(end.cursors[0] ?? FIRST_CURSOR)}~${listener}` };
+        return { ...read, next: positionsIn(end, 0)(end.cursors[0] ?? FIRST_CURSOR) };
       }
       if (read.unavailable.length > 0) await sleep(clock, OUTAGE_PAUSE_MS);
     }
