@@ -1,9 +1,11 @@
 /** The life cycle that consumers and workers share: they retry while the cluster is unavailable, and stop gracefully. */
 import { errorSummary } from '../../message/index.ts';
+import type { Clock } from '../../platform/ports/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { describeError } from '../queue/thrown-error.ts';
 import { checkFunction, checkOptions, milliseconds } from './arguments.ts';
+import { CLOCK } from './clock-of.ts';
 import type { Pacer } from './pacer.ts';
 import type { ErrorListener, Runner, StopOptions } from './topics/topic-types.ts';
 import type { ValueEncoder } from './value-encoder.ts';
@@ -56,6 +58,10 @@ export abstract class BackgroundTask implements Runner {
     const running = Promise.resolve().then(() => this.#runToEnd());
     this.ended = Promise.allSettled([running]).then(() => undefined);
     this.done = running.then(() => undefined);
+  }
+
+  get [CLOCK](): Clock {
+    return this.kafka.ports.clock;
   }
 
   async stop(options: StopOptions = {}): Promise<void> {

@@ -44,6 +44,8 @@ import type { TransactionOptions, Transactions } from './jobs/transaction-types.
 import { senderPlan, TransactionalSender } from './jobs/transactional-sender.ts';
 import { UnreadMessages } from './jobs/unread-messages.ts';
 import { ValueEncoder } from './value-encoder.ts';
+import { CLOCK } from './clock-of.ts';
+import type { Clock } from '../../platform/ports/index.ts';
 import { Wakeup } from './wakeup.ts';
 import { ABANDON_MS, RETURN_WAIT_MS } from './jobs/worker.ts';
 
@@ -119,6 +121,10 @@ class ClusterClient implements Client {
     this.#commits = new AtomicCommits(this.#queues);
     const report = guarded(onError, this.#queues);
     kafka.onMove((move) => report(new ClientError('refused', describeMove(move), { code: 'INCONSISTENT_CLUSTER_ID' })));
+  }
+
+  get [CLOCK](): Clock {
+    return this.#kafka.ports.clock;
   }
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<boolean> {

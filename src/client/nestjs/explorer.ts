@@ -171,7 +171,7 @@ export class Explorer {
     };
     this.#workers.set(worker, stopOptions(stopTimeout));
     // A test may have put a mock in the place of the queue.
-    if (typeof queue.work === 'function') worker.prepare(() => queue.work(handle, workOptions));
+    if (typeof queue.work === 'function') worker.prepare((handler) => queue.work(handler, workOptions), handle);
     if (instance === null) return;
     for (const { event, method } of events)
       worker.on(event as keyof WorkerEvents<unknown>, (...args: unknown[]) => call(instance, method, args));

@@ -1,9 +1,9 @@
 /** Workers and listeners that last as long as the application: one that dies is reported, and another takes its place. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { checkFunction } from '../api/arguments.ts';
 import { stopTimeout } from '../api/background-task.ts';
-import type { Runner, StopOptions, Worker, WorkerEvents } from '../connect.ts';
+import type { QueueMessage, Runner, StopOptions, Worker, WorkerEvents } from '../connect.ts';
+import { pause } from './pause.ts';
 
 const FIRST_PAUSE_MS = 1000;
 const LAST_PAUSE_MS = 30_000;
@@ -24,6 +24,11 @@ export function isDeletion(error: unknown): boolean {
   return has(error, 'code', 'RESOURCE_NOT_FOUND');
 }
 
+/** Resolves with a worker's error once it has died, but only while jobs keep it from ending. */
+function deathOf(runner: Runner & { readonly death?: Promise<unknown> }): Promise<{ readonly error: unknown }> {
+  return (runner.death ?? new Promise(() => undefined)).then((error) => ({ error }));
+}
+
 export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
   readonly #recovery: Recovery;
   readonly #stopping = new AbortController();
@@ -31,6 +36,8 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
   readonly done = this.#ended.promise;
   /** Null before the start, and for ever on a mock queue. */
   protected inner: Inner | null = null;
+  /** They have died, and are finishing their running jobs. */
+  protected readonly dying = new Set<Inner>();
 
   constructor(recovery: Recovery) {
     this.#recovery = recovery;
@@ -40,16 +47,25 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
     return this.#stopping.signal.aborted;
   }
 
+  protected get runners(): readonly Inner[] {
+    return [...new Set(this.dying).union(new Set(this.inner === null ? [] : [this.inner]))];
+  }
+
+  /** A runner has left `dying`. */
+  protected onDyingChanged(): void {}
+
   /** @param replace starts a successor */
   supervise(first: Inner, replace: () => Inner | Promise<Inner>): void {
     this.inner = first;
-    void this.#keepRunning(first, replace).then(this.#ended.resolve);
+    void this.#keepRunning(first, replace)
+.then(() => Promise.allSettled([...this.dying].map(({ done }) => done)))
+.then(() => this.#ended.resolve());
   }
 
   async stop(options: StopOptions = {}): Promise<void> {
     stopTimeout(options);
     this.#stopping.abort();
-    await this.inner?.stop(options);
+    await Promise.all(this.runners.map((runner) => runner.stop(options)));
     this.#ended.resolve();
   }
 
@@ -66,13 +82,20 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
         const inner = await next();
         this.inner = inner;
         if (this.isStopped) void inner.stop();
-        return await inner.done;
+        const death = await Promise.race([inner.done.then(() => null), deathOf(inner)]);
+        if (death === null) return;
+        isDeleted = isDeletion(death.error);
+        this.dying.add(inner);
+        void Promise.allSettled([inner.done]).then(() => {
+          this.dying.delete(inner);
+          this.onDyingChanged();
+        });
       } catch (error) {
         if (has(error, 'kind', 'closed')) return;
         isDeleted ||= isDeletion(error);
         this.#recovery.onError(error);
       }
-      await Promise.allSettled([sleep(pauseMs, undefined, { signal: this.#stopping.signal })]);
+      await pause(this.inner, pauseMs, this.#stopping.signal);
       if (this.isStopped) return;
       next = replace;
     }
@@ -80,6 +103,7 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
 }
 
 type EventName = keyof WorkerEvents<unknown>;
+type JobHandler = (job: QueueMessage) => Promise<unknown>;
 type Listener = (...args: never) => unknown;
 
 interface Subscription {
@@ -93,6 +117,7 @@ const currentCall = new AsyncLocalStorage<object>();
 
 export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
   readonly #calls = new Map<object, Promise<unknown>>();
+  readonly #running = new WeakMap<Worker, { count: number }>();
   #subscriptions: Subscription[] = [];
   #concurrency = 1;
   #isPaused: boolean;
@@ -105,23 +130,45 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
   }
 
   /** Throws if the worker's options are wrong. It takes no job before `release`. */
-  prepare(create: () => Worker): void {
-    const configured = (): Worker => {
-      const worker = create();
-      if (this.#isHeld || this.#isPaused) void worker.pause();
-      if (this.inner !== null) worker.concurrency = this.#concurrency;
+  prepare(work: (handler: JobHandler) => Worker, handle: JobHandler): void {
+    const create = (): Worker => {
+      const running = { count: 0 };
+      const worker = work(async (job) => {
+        running.count += 1;
+        try {
+          return await handle(job);
+        } finally {
+          running.count -= 1;
+          if (this.dying.has(worker)) this.#configure();
+        }
+      });
+      if (this.inner === null) this.#concurrency = worker.concurrency;
+      this.#running.set(worker, running);
       for (const { event, tracked } of this.#subscriptions) worker.on(event, tracked);
       this.inner = worker;
+      this.#configure();
       return worker;
     };
-    const first = configured();
-    this.#concurrency = first.concurrency;
-    this.supervise(first, configured);
+    this.supervise(create(), create);
   }
 
   release(): void {
     this.#isHeld = false;
-    if (!this.#isPaused) this.inner?.resume();
+    this.#configure();
+  }
+
+  protected override onDyingChanged(): void {
+    this.#configure();
+  }
+
+  /** The jobs that dead workers are still running count towards the concurrency. */
+  #configure(): void {
+    const { inner } = this;
+    if (inner === null || this.dying.has(inner)) return;
+    const free = [...this.dying].reduce((left, each) => left - (this.#running.get(each)?.count ?? 0), this.#concurrency);
+    inner.concurrency = Math.max(free, 1);
+    if (this.#isHeld || this.#isPaused || free < 1) void inner.pause();
+    else inner.resume();
   }
 
   get concurrency(): number {
@@ -129,8 +176,10 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
   }
 
   set concurrency(count: number) {
+    // The worker checks the value.
     if (this.inner !== null) this.inner.concurrency = count;
     this.#concurrency = count;
+    this.#configure();
   }
 
   get isPaused(): boolean {
@@ -139,7 +188,7 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
 
   async pause(): Promise<void> {
     this.#isPaused = true;
-    await this.inner?.pause();
+    await Promise.all(this.runners.map((worker) => worker.pause()));
   }
 
   resume(): void {
@@ -150,14 +199,14 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
   on(event: EventName, listener: Listener): this {
     checkFunction('listener', listener);
     const tracked = (...args: unknown[]): unknown => this.#track(() => listener(...(args as never)));
-    this.inner?.on(event, tracked);
+    for (const worker of this.runners) worker.on(event, tracked);
     this.#subscriptions.push({ event, listener, tracked });
     return this;
   }
 
   off(event: EventName, listener: Listener): this {
     const isMeant = (each: Subscription): boolean => each.event === event && each.listener === listener;
-    for (const { tracked } of this.#subscriptions.filter(isMeant)) this.inner?.off(event, tracked);
+    for (const { tracked } of this.#subscriptions.filter(isMeant)) for (const worker of this.runners) worker.off(event, tracked);
     this.#subscriptions = this.#subscriptions.filter((each) => !isMeant(each));
     return this;
   }
@@ -165,9 +214,7 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
   /** Stops, and gives the listeners that are still running what is left of the timeout. */
   async shutDown(options: StopOptions): Promise<void> {
     const [caller, finished] = [currentCall.getStore(), new AbortController()];
-    const timeIsUp = Promise.allSettled([
-      sleep(Math.min(stopTimeout(options), 2 ** 31 - 1), undefined, { signal: finished.signal }),
-    ]);
+    const timeIsUp = pause(this.inner, stopTimeout(options), finished.signal);
     await this.stop(options);
     const calls = [...this.#calls].flatMap(([call, running]) => (call === caller ? [] : [running]));
     await Promise.race([Promise.allSettled(calls), timeIsUp]);

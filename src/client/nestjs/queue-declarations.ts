@@ -1,7 +1,7 @@
 /** The options of one client's queues. Several modules may register a queue, and a default yields to each of them. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { invalid } from '../api/arguments.ts';
 import type { Client, Queue, QueueOptions } from '../connect.ts';
+import { pause } from './pause.ts';
 
 /** A factory of options may itself depend on the queue, so the wait for it has to end. */
 const REGISTRATION_WAIT_MS = 30_000;
@@ -41,7 +41,7 @@ export class QueueDeclarations {
    */
   async open(client: Client, name: string, own: QueueOptions, expected = 0): Promise<Queue> {
     const isComplete = (): boolean => (this.#registered.get(name)?.length ?? 0) >= expected;
-    if (!isComplete()) await this.#until(isComplete);
+    if (!isComplete()) await this.#until(client, isComplete);
     const opened = Promise.allSettled([this.#lastCalls.get(name)]).then(() => {
       const layers = [...(this.#registered.get(name) ?? []), without(own, [])];
       const defaults = isComplete() ? without(this.#defaults, []) : {};
@@ -54,11 +54,11 @@ export class QueueDeclarations {
     return opened;
   }
 
-  async #until(holds: () => boolean): Promise<void> {
+  async #until(client: Client, holds: () => boolean): Promise<void> {
     const done = new AbortController();
     const check = (): void => (holds() ? done.abort() : undefined);
     this.#onRegistered.add(check);
-    await Promise.allSettled([sleep(REGISTRATION_WAIT_MS, undefined, { signal: done.signal, ref: false })]);
+    await pause(client, REGISTRATION_WAIT_MS, done.signal);
     this.#onRegistered.delete(check);
   }
 }

@@ -124,6 +124,9 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
   readonly #results: WorkerResults;
   readonly #prefetch: AdaptivePrefetch;
   readonly #listeners = new WorkerListeners(this.onError);
+  readonly #death = Promise.withResolvers<unknown>();
+  /** For a supervisor: the error that has ended this worker, if its running jobs hold up `done`. `onError` has got it. */
+  readonly death = this.#death.promise;
   #concurrency: number;
   #isPaused = false;
   /** From a `pause` until the worker polls again. Resolves once the node has been told. */
@@ -253,7 +256,10 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
     this.wakeup.notify();
     if (polled.status === 'rejected') {
       const isOver = (): boolean => this.#slots.size === 0 || this.kafka.closed;
-      if (!(await this.wakeup.until(isOver, DEATH_REPORT_MS))) this.onError(polled.reason);
+      if (!(await this.wakeup.until(isOver, DEATH_REPORT_MS))) {
+ this.onError(polled.reason);
+ this.#death.resolve(polled.reason);
+}
     }
     while (!this.#isIdle()) await this.wakeup.wait();
     await polling;
@@ -366,6 +372,7 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
         waitMs,
         lockMs,
         results: this.#results,
+        wantsFailedParents: this.#listeners.hearsFailures,
       };
       if (this.#takesJobs()) {
         // A response brings what the node has locked since it answered the previous poll.
