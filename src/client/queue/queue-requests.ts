@@ -56,6 +56,8 @@ export interface ReceiveRequest {
   readonly limitedPrefetch?: number;
   /** How many calls share this request. Default 1. */
   readonly callers?: number;
+  /** The consumer has a listener for parents whose wait has failed. */
+  readonly wantsFailedParents?: boolean;
   readonly waitMs: number;
   readonly lockMs?: number | undefined;
   readonly results?: ResultsListener | null;
@@ -88,8 +90,9 @@ export async function pollMessages(
   kafka: KafkaClient,
   node: number,
   source: QueueSource,
-  { consumerId = '', max, limitedPrefetch = 0, callers = 1, waitMs, lockMs = 0, results }: ReceiveRequest,
+  receive: ReceiveRequest,
 ): Promise<Omit<QueueReceiveResponse, 'messages'> & { readonly messages: readonly ReceivedMessage[] }> {
+  const { consumerId = '', max, limitedPrefetch = 0, callers = 1, waitMs, lockMs = 0, results } = receive;
   const { topic, group = '' } = source;
   const { moves } = kafka;
   const request = {
@@ -99,6 +102,7 @@ export async function pollMessages(
     maxMessages: max,
     limitedPrefetch,
     callers,
+    wantsFailedParents: receive.wantsFailedParents ?? false,
     maxBytes: QUEUE_LIMITS.bytes,
     waitMs,
     lockMs,

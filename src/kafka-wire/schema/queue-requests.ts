@@ -68,6 +68,8 @@ export const queueReceive = {
     limitedPrefetch: 'int32 0+ tag 0 = 0',
     /** How many single calls share this request. More than one is refused where messages stay with one consumer. */
     callers: 'int32 0+ tag 1 = 1',
+    /** The consumer has a listener for `failedParents`. */
+    wantsFailedParents: 'bool 1+ tag 2 = false',
   },
   response: {
     ...STATUS,

@@ -26,6 +26,7 @@ import type { SettlementOwner } from './settler.ts';
 export interface LaneOwner {
   onDeliveries(lane: ConsumerLane, deliveries: readonly RelayedDelivery[]): void;
   onRevoked(lane: ConsumerLane, receipts: readonly engine.Receipt[]): void;
+  readonly wantsFailedParents: boolean;
   onFailedParent(parent: FailedParent): void;
   /** The caller of `acquire` has timed out. */
   onUnwanted(lane: ConsumerLane, receipt: engine.Receipt): void;
@@ -201,9 +202,11 @@ export class ConsumerLane implements SettlementOwner {
     const isCancelled = !this.isActive;
     const hasSameMessages = last.skipsSuspects === skipsSuspects && last.sharesUpTo === sharesUpTo;
     const isSame = (last.capacity ?? 0) === capacity && last.holdsOthers === holdsOthers && hasSameMessages;
-    if ((isSame && last.isCancelled === isCancelled) || !this.isOpen) return;
+    const wantsFailedParents = this.#owner.wantsFailedParents || undefined;
+    const hasSameRole = last.isCancelled === isCancelled && last.wantsFailedParents === wantsFailedParents;
+    if ((isSame && hasSameRole) || !this.isOpen) return;
     if (!hasSameMessages) this.next = null;
-    this.#status = { hasRoom: capacity > 0, capacity, holdsOthers, skipsSuspects, sharesUpTo, isCancelled };
+    this.#status = { hasRoom: capacity > 0, capacity, holdsOthers, skipsSuspects, sharesUpTo, isCancelled, wantsFailedParents };
     this.#attachment.send({ kind: 'status', status: this.#status });
   }
 

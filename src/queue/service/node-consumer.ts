@@ -107,6 +107,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
   #hasProgressed = false;
   /** How many groups of deliveries have arrived. */
   #arrivals = 0;
+  wantsFailedParents = false;
   #cancelled = false;
   #closed = false;
 
@@ -162,6 +163,12 @@ export class NodeConsumer implements Consumer, LaneOwner {
   onImage(hasNewAcls: boolean): void {
     const result = (hasNewAcls ? this.#denial() : null) ?? this.setSources(this.#sources);
     if (result.kind === 'error') this.#context.turn.add(Phase.Consumers, () => this.#end(result));
+  }
+
+  setWantsFailedParents(wants: boolean): void {
+    if (wants === this.wantsFailedParents) return;
+    this.wantsFailedParents = wants;
+    this.schedule();
   }
 
   setPrefetch(prefetch: number): void {

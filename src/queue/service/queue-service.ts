@@ -145,7 +145,7 @@ export interface ConsumerOptions {
   readonly waitForSources?: boolean;
   /** Locks that expired or were lost. They keep their place in the prefetch until they are settled or forgotten. */
   onRevoked?(receipts: readonly SourcedReceipt[]): void;
-  /** For a worker. Each goes to one of the queue's workers. */
+  /** For a worker. Each goes to one of the queue's workers that want it. */
   onFailedParent?(parent: FailedParent): void;
   /** Never called from inside a call to the service. */
   onDeliveries(deliveries: readonly Delivery[]): void;
@@ -204,6 +204,8 @@ export interface Consumer extends QueueConsumer {
   forget(delivery: SourcedReceipt): void;
   /** Takes over a delivery of a consumer that has gone, outside the prefetch, so that closing this one releases it. */
   adopt(delivery: SourcedReceipt): void;
+  /** Whether the leaders may choose it for `onFailedParent`. At first they may not. */
+  setWantsFailedParents(wants: boolean): void;
   /** Deliveries from a source that is left out can still be settled. */
   setSources(sources: readonly Source[]): Result;
   /** Acquires one ready, delayed or buried message of any source, whatever the credit. Null if there is no such message. */

@@ -179,17 +179,73 @@ it('finds each letter of a large batch by its job id', () =>
     expect((await run(ids.map((jobId) => mail.get({ jobId })))).map((job) => job?.jobId)).toEqual(ids);
   }));
 
-it('leaves a child buried whose ttl has passed, so that a retry does not fail its parent', () =>
+it.each(['parent', 'child', 'all', 'in time'])('never ends a tree by a retry of a child that expires (%s)', (which) =>
   withClient({}, async ({ cluster, client, run }) => {
     const imports = await run(client.queue('imports'));
     const pages = await run(client.queue('pages', { maxAttempts: 1, ttl: '5s' }));
-    pages.work(fail);
+    const worker = pages.work(fail);
     imports.work((job) => job.waitFor('converted', [{ queue: pages, value: 1 }], { onFailure: 'bury' }));
     const sent = await run(imports.send('archive'));
+    await pass(cluster, run, which === 'in time' ? 2000 : 10_000);
+    await run(worker.stop());
+    const [child] = (await run(pages.list({ state: 'buried' }))).jobs;
+    if (which === 'all') await run(pages.kick({ state: 'buried' }));
+    else expect(await run(which === 'child' ? pages.retry(child.id) : imports.retry(sent))).toBe(which === 'in time');
     await pass(cluster, run, 10_000);
-    expect(await run(imports.retry(sent))).toBe(false);
-    await pass(cluster, run, 2000);
-    expect(await run(imports.get(sent))).toMatchObject({ state: 'waiting' });
+    expect(await run([imports.get(sent), pages.get(child.id)])).toMatchObject([{ state: 'waiting' }, { state: 'buried' }]);
+  }),
+);
+
+it.each([0, 80_000])('does not take a failed job for the later one with its id, sent %i ms after it', (gapMs) =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
+    const mail = await run(client.queue('mail', { maxAttempts: 1 }));
+    mail.work((job) => (job.text() === 'old' ? fail() : undefined));
+    const old = await run(mail.send('old', { jobId: 'a' }));
+    await pass(cluster, run, 1000 + gapMs);
+    await run(mail.send('new', { jobId: 'a' }));
+    const leader = () => cluster.image().topicsByName.get('mail').partitions[0].leader;
+    for (const failsOver of [false, true]) {
+      if (failsOver) cluster.kill(leader());
+      await pass(cluster, run, 80_000);
+      const calls = ['get', 'retry', 'remove'].map((call) => mail[call]({ jobId: 'a' }));
+      expect(await run(calls)).toEqual([null, false, false]);
+    }
+    expect(await run(mail.get(old))).toMatchObject({ state: 'failed', jobId: 'a' });
+    const remembered = () => cluster.node(leader()).node.queueEngine.leader(cluster.replica(leader(), 'mail', 0)).dedupe.idCount;
+    expect([remembered(), await run(mail.remove(old))]).toEqual([1, true]);
+    await pass(cluster, run, 80_000);
+    expect(remembered()).toBe(0);
+  }),
+);
+
+it("names no other queue in a parent's error", () =>
+  withClient({}, async ({ cluster, client, run }) => {
+    const [orders, review] = await run(['orders', 'fraud-review'].map((name) => client.queue(name, { maxAttempts: 1 })));
+    const children = (...values) => values.map((value) => ({ queue: review, value }));
+    orders.work((job) => job.waitFor('next', [{ queue: orders, value: 1, options: { delay: '1h' } }, ...children('good', 'bad')]));
+    review.work((job) => {
+      return job.text() === 'bad' ? fail() : undefined;
+    });
+    const sent = await run(orders.send('x'));
+    await pass(cluster, run, 3000);
+    const [own] = (await run(orders.get(sent))).errors;
+    expect(own.message).toMatch(/^child at index 2 \(partition 0, offset 1\) failed/);
+    const views = [own, (await run(orders.list({ state: 'failed' }))).jobs[0].errors];
+    expect(JSON.stringify(views)).not.toContain('fraud-review');
+  }));
+
+it('tells the worker that listens of each failed parent, also if it starts to listen later', () =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
+    const [imports, pages] = await run(['imports', 'pages'].map((name) => client.queue(name, { maxAttempts: 1 })));
+    pages.work(fail);
+    const workers = [0, 1, 2].map(() => imports.work((job) => job.waitFor('converted', [{ queue: pages, value: 1 }])));
+    const told = [];
+    await run(['a', 'b', 'c'].map((value) => imports.send(value)));
+    await pass(cluster, run, 5000);
+    workers[1].on('failed', (job) => told.push(job.text()));
+    await run(['d', 'e', 'f'].map((value) => imports.send(value)));
+    await pass(cluster, run, 5000);
+    expect(told.toSorted((left, right) => left.localeCompare(right)).join('')).toBe('abcdef');
   }));
 
 it('reports the death of a worker while one of its jobs is still running', () =>

@@ -45,6 +45,10 @@ export class WorkerListeners {
     this.#lists[name] = others?.length === 0 ? undefined : others;
   }
 
+  get hearsFailures(): boolean {
+    return this.#lists.failed !== undefined;
+  }
+
   get awaitsDrain(): boolean {
     return !this.#isDrained && this.#lists.drained !== undefined;
   }

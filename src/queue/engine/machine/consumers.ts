@@ -71,6 +71,8 @@ export interface ConsumerStatus {
   readonly sharesUpTo?: number | undefined;
   /** It takes nothing more, and stays attached only for what it holds. */
   readonly isCancelled: boolean;
+  /** It has a listener for parents whose wait has failed. */
+  readonly wantsFailedParents?: true | undefined;
 }
 
 export const IDLE_STATUS: ConsumerStatus = {

@@ -346,7 +346,7 @@ export class SubscriptionMachine extends SubscriptionView {
       if (run.state === 'buried')
         this.#transitions.applyDeadLetterAction(
           run,
-          run.cause === 'attempts' || run.cause === 'overflow' ? run.cause : 'rejected',
+          run.cause === 'attempts' || run.cause === 'overflow' || run.cause === 'expired' ? run.cause : 'rejected',
         );
   }
 

@@ -25,6 +25,7 @@ import { Locks } from './locks.ts';
 import type { Lock } from './locks.ts';
 import { Returning } from './returning.ts';
 import type { ReturnReason } from './returning.ts';
+import { historyOf } from './run.ts';
 import type { Run } from './run.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import type {
@@ -158,15 +159,28 @@ export class Transitions {
       if (!from.includes(run.state) || this.locks.isPinned(offset)) return 'stale';
       run.first = offset;
       run.last = offset;
+      if (cause === 'kicked' && this.#isExpiredBuriedChild(run)) return 'stale';
       this.force(run, state, cause, dueAt);
       return 'ok';
     });
   }
 
-  /** An expired child is not buried for its parent, because it would only expire again. */
+  /** It must not run any more, so it stays where it is. */
+  #isExpiredBuriedChild(run: Run): boolean {
+    if (run.state !== 'buried' || (this.state.expiryOf(run) || Infinity) > this.#clock.wallNow()) return false;
+    return [...(this.observer?.buriedByParent(run.first, run.last) ?? [])].length > 0;
+  }
+
+  #wasRetried({ first }: Range): boolean {
+    const run = this.state.at(first);
+    return run !== null && run.attempts > 0 && historyOf(run).kicks > 0;
+  }
+
+  /** An expired child cannot be repaired, so it fails its parent. But one that was retried is buried again: a retry never ends a tree. */
   deadLetter(range: Range, cause: DeadLetterCause): void {
     let { first } = range;
-    for (const span of (cause !== 'expired' && this.observer?.buriedByParent(range.first, range.last)) || []) {
+    const mayBury = cause !== 'expired' || this.#wasRetried(range);
+    for (const span of (mayBury && this.observer?.buriedByParent(range.first, range.last)) || []) {
       const last = Math.min(span.last, range.last);
       if (first < span.first) this.applyDeadLetterAction({ ...range, first, last: span.first - 1 }, cause);
       this.#move({ first: Math.max(first, span.first), last }, 'buried', cause);

@@ -94,7 +94,7 @@ export interface ConsumerOptions extends MachineConsumerOptions {
   readonly onDeliveries?: ((deliveries: readonly Delivery[]) => void) | undefined;
   /** Messages that were taken away: the lock expired, or they were deleted or forwarded by offset. */
   readonly onRevoked?: ((receipts: readonly Receipt[]) => void) | undefined;
-  /** One of the attached workers hears of each. */
+  /** One of the consumers whose status asks for them hears of each. */
   readonly onFailedParent?: ((parent: FailedParent) => void) | undefined;
   /** With the isolation `on-request`: pushing has stopped at a suspect. It may be called repeatedly. */
   readonly onSuspect?: (() => void) | undefined;

@@ -16,7 +16,6 @@ import type { IndexDamaged } from '../index-store/index.ts';
 import {
   CAUSE_CODES,
   hashOf,
-  isWorker,
   linePage,
   SetMap,
   SubscriptionMachine,
@@ -751,7 +750,7 @@ export class LedSubscription implements Subscription {
       commit: () => this.commit(),
       workers: () =>
         [...this.#consumers.values()].flatMap(({ state, options }) =>
-          isWorker(state.owner) && !state.status.isCancelled && !this.#closed ? (options.onFailedParent ?? []) : [],
+          state.status.wantsFailedParents === true && !state.status.isCancelled && !this.#closed ? (options.onFailedParent ?? []) : [],
         ),
     });
   }

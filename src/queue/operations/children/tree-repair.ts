@@ -40,7 +40,7 @@ export class TreeRepair {
   readonly #wait: LeaderCall<number, OpenWait>;
   readonly #stuck: LeaderCall<Link, StuckChildren>;
 
-  constructor({ queues, engine, image, clock }: OperationContext) {
+  constructor({ queues, engine, image }: OperationContext) {
     const define = <Request, Response>(
       method: string,
       serve: (subscription: Subscription, request: Request) => Promise<Response | null>,
@@ -58,12 +58,7 @@ export class TreeRepair {
         },
       );
     this.#wait = define('repair-wait', openWait);
-    this.#stuck = define('repair-stuck', async (children, link: Link) => {
-      const stuck = await answerStuck(image(), children, link);
-      // A kick would let such a child expire, which fails its parent.
-      const mayRun = (offset: number): boolean => (children.info(offset)?.expiresAt ?? Infinity) > clock.wallNow();
-      return stuck && { ...stuck, buried: stuck.buried.filter(mayRun) };
-    });
+    this.#stuck = define('repair-stuck', (children, link: Link) => answerStuck(image(), children, link));
   }
 
   /** The caller needs read on each queue that it passes through, and write on those with buried children. */

@@ -49,10 +49,18 @@ export function askClaim(
   return calls.claims.ask(place, { ...parent, token, first: batch.first, last: batch.last });
 }
 
-function childFailure({ topic, partition, first }: ChildBatch, answer: ClaimAnswer | null): ErrorDetails | null {
-  if (answer === null || (answer !== 'missing' && answer.failure === null)) return null;
-  const [offset, failure] = answer === 'missing' ? [first, 'lost'] : [answer.firstFailed, answer.failure];
-  return errorDetails({ name: 'ChildFailed', message: `child ${topic}:${partition}:${offset} failed (${failure})` });
+/** Whoever may read the parent sees this error, also in its dead letter and its event. So it names no other queue. */
+function childFailure(wait: Wait, at: number, answer: ClaimAnswer | null, parentTopic: string): ErrorDetails | null {
+  const batch = wait.batches[at];
+  if (batch === undefined || answer === null || (answer !== 'missing' && answer.failure === null)) return null;
+  const { topic, partition, first } = batch;
+  const [offset, failure] = answer === 'missing' ? [first, 'lost'] : [answer.firstFailed ?? first, answer.failure];
+  const index = [...wait.order.keys()].filter((each) => wait.order[each] === at)[offset - first];
+  const child =
+    topic === parentTopic
+      ? `${topic}:${partition}:${offset}`
+      : `at index ${index} (partition ${partition}, offset ${offset})`;
+  return errorDetails({ name: 'ChildFailed', message: `child ${child} failed (${failure})` });
 }
 
 export class WaitKeeper implements WaitListener {
@@ -162,7 +170,11 @@ export class WaitKeeper implements WaitListener {
     const answers = await Promise.all(
       wait.batches.map((batch) => askClaim(this.#context, this.#calls, parent, wait, batch)),
     );
-    const failure = wait.batches.map((batch, at) => childFailure(batch, answers[at] ?? null)).find(Boolean);
+    const { topic } = this.#subscription.partition.id;
+    const failure = answers
+      .values()
+      .map((answer, at) => childFailure(wait, at, answer, topic))
+      .find(Boolean);
     if (failure && wait.onFailure !== 'continue') return waits.end(offset, version, failure);
     if (answers.includes(null)) return false;
     const isFinished = answers.every((answer) => answer === 'missing' || answer?.unfinished === 0);

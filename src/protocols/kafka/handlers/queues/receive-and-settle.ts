@@ -89,6 +89,7 @@ class QueueConsumers {
     const prefetch = this.#prefetchOf(request);
     const session = this.#session(request, prefetch, context);
     if (session.kind === 'error') return retriable(session);
+    session.value.consumer?.setWantsFailedParents(request.wantsFailedParents);
     const polled = await session.value.poll(prefetch, maxBytes, waitMs);
     if (polled.kind === 'error') return retriable(polled);
     const { topicId } = session.value;
