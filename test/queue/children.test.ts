@@ -43,7 +43,10 @@ it('dead-letters the parent at the first failure, and cancels the other children
     const [letter] = await run((await run(client.queue('parents.dlq'))).receive());
     expect([letter.stage, letter.deadLetter.error]).toMatchObject([
       null,
-      { name: 'ChildFailed', message: 'child at index 0 (partition 0, offset 0) failed (rejected: RangeError: no such size)' },
+      {
+        name: 'ChildFailed',
+        message: 'child at index 0 (partition 0, offset 0) failed (rejected: RangeError: no such size)',
+      },
     ]);
     expect([await run(running.renew()), await finished('work', 'deleted')]).toEqual([false, 2]);
     const [child] = await run((await run(client.queue('work.dlq'))).receive());

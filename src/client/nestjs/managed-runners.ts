@@ -58,8 +58,8 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
   supervise(first: Inner, replace: () => Inner | Promise<Inner>): void {
     this.inner = first;
     void this.#keepRunning(first, replace)
-.then(() => Promise.allSettled([...this.dying].map(({ done }) => done)))
-.then(() => this.#ended.resolve());
+      .then(() => Promise.allSettled([...this.dying].map(({ done }) => done)))
+      .then(() => this.#ended.resolve());
   }
 
   async stop(options: StopOptions = {}): Promise<void> {
@@ -165,7 +165,10 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
   #configure(): void {
     const { inner } = this;
     if (inner === null || this.dying.has(inner)) return;
-    const free = [...this.dying].reduce((left, each) => left - (this.#running.get(each)?.count ?? 0), this.#concurrency);
+    const free = [...this.dying].reduce(
+      (left, each) => left - (this.#running.get(each)?.count ?? 0),
+      this.#concurrency,
+    );
     inner.concurrency = Math.max(free, 1);
     if (this.#isHeld || this.#isPaused || free < 1) void inner.pause();
     else inner.resume();
@@ -206,7 +209,8 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
 
   off(event: EventName, listener: Listener): this {
     const isMeant = (each: Subscription): boolean => each.event === event && each.listener === listener;
-    for (const { tracked } of this.#subscriptions.filter(isMeant)) for (const worker of this.runners) worker.off(event, tracked);
+    for (const { tracked } of this.#subscriptions.filter(isMeant))
+      for (const worker of this.runners) worker.off(event, tracked);
     this.#subscriptions = this.#subscriptions.filter((each) => !isMeant(each));
     return this;
   }

@@ -206,7 +206,15 @@ export class ConsumerLane implements SettlementOwner {
     const hasSameRole = last.isCancelled === isCancelled && last.wantsFailedParents === wantsFailedParents;
     if ((isSame && hasSameRole) || !this.isOpen) return;
     if (!hasSameMessages) this.next = null;
-    this.#status = { hasRoom: capacity > 0, capacity, holdsOthers, skipsSuspects, sharesUpTo, isCancelled, wantsFailedParents };
+    this.#status = {
+      hasRoom: capacity > 0,
+      capacity,
+      holdsOthers,
+      skipsSuspects,
+      sharesUpTo,
+      isCancelled,
+      wantsFailedParents,
+    };
     this.#attachment.send({ kind: 'status', status: this.#status });
   }
 

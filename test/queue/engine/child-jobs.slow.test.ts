@@ -129,7 +129,10 @@ it('fails the children of a deleted queue as lost, also if the name is used agai
     await startWait(run, parents, work, [2], { onFailure: 'continue' });
     await run(client.deleteQueue('work').then(() => client.queue('work')));
     await cluster.run(35_000);
-    expect(await stateOf(run, parents, failing)).toEqual(['buried', 'child at index 0 (partition 0, offset 0) failed (lost)']);
+    expect(await stateOf(run, parents, failing)).toEqual([
+      'buried',
+      'child at index 0 (partition 0, offset 0) failed (lost)',
+    ]);
     const [job] = await run(parents.receive());
     expect(await run(outcomesOf(job))).toMatchObject([{ index: 0, state: 'failed', cause: 'lost' }]);
   }));

@@ -56,7 +56,11 @@ it.each(['parents', 'work'])('strands nothing when an unclean election takes the
     cluster.launch(stale);
     await cluster.run(50_000);
     const { state, stage, errors } = await run(parents.get(sent));
-    if (loser === 'work') expect([state, errors.at(-1).message]).toEqual(['buried', 'child at index 0 (partition 0, offset 0) failed (lost)']);
+    if (loser === 'work')
+      expect([state, errors.at(-1).message]).toEqual([
+        'buried',
+        'child at index 0 (partition 0, offset 0) failed (lost)',
+      ]);
     else expect([state, stage, await finished('work', 'deleted')]).toEqual(['ready', null, 1]);
   }),
 );

@@ -192,7 +192,10 @@ it.each(['parent', 'child', 'all', 'in time'])('never ends a tree by a retry of 
     if (which === 'all') await run(pages.kick({ state: 'buried' }));
     else expect(await run(which === 'child' ? pages.retry(child.id) : imports.retry(sent))).toBe(which === 'in time');
     await pass(cluster, run, 10_000);
-    expect(await run([imports.get(sent), pages.get(child.id)])).toMatchObject([{ state: 'waiting' }, { state: 'buried' }]);
+    expect(await run([imports.get(sent), pages.get(child.id)])).toMatchObject([
+      { state: 'waiting' },
+      { state: 'buried' },
+    ]);
   }),
 );
 
@@ -211,7 +214,8 @@ it.each([0, 80_000])('does not take a failed job for the later one with its id, 
       expect(await run(calls)).toEqual([null, false, false]);
     }
     expect(await run(mail.get(old))).toMatchObject({ state: 'failed', jobId: 'a' });
-    const remembered = () => cluster.node(leader()).node.queueEngine.leader(cluster.replica(leader(), 'mail', 0)).dedupe.idCount;
+    const remembered = () =>
+      cluster.node(leader()).node.queueEngine.leader(cluster.replica(leader(), 'mail', 0)).dedupe.idCount;
     expect([remembered(), await run(mail.remove(old))]).toEqual([1, true]);
     await pass(cluster, run, 80_000);
     expect(remembered()).toBe(0);
@@ -220,9 +224,13 @@ it.each([0, 80_000])('does not take a failed job for the later one with its id, 
 
 it("names no other queue in a parent's error", () =>
   withClient({}, async ({ cluster, client, run }) => {
-    const [orders, review] = await run(['orders', 'fraud-review'].map((name) => client.queue(name, { maxAttempts: 1 })));
+    const [orders, review] = await run(
+      ['orders', 'fraud-review'].map((name) => client.queue(name, { maxAttempts: 1 })),
+    );
     const children = (...values) => values.map((value) => ({ queue: review, value }));
-    orders.work((job) => job.waitFor('next', [{ queue: orders, value: 1, options: { delay: '1h' } }, ...children('good', 'bad')]));
+    orders.work((job) =>
+      job.waitFor('next', [{ queue: orders, value: 1, options: { delay: '1h' } }, ...children('good', 'bad')]),
+    );
     review.work((job) => {
       return job.text() === 'bad' ? fail() : undefined;
     });

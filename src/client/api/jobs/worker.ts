@@ -257,9 +257,9 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
     if (polled.status === 'rejected') {
       const isOver = (): boolean => this.#slots.size === 0 || this.kafka.closed;
       if (!(await this.wakeup.until(isOver, DEATH_REPORT_MS))) {
- this.onError(polled.reason);
- this.#death.resolve(polled.reason);
-}
+        this.onError(polled.reason);
+        this.#death.resolve(polled.reason);
+      }
     }
     while (!this.#isIdle()) await this.wakeup.wait();
     await polling;

@@ -13,14 +13,7 @@ import { sleep } from '../../../platform/ports/index.ts';
 import { SubscriptionFlow } from '../flow/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import {
-  CAUSE_CODES,
-  hashOf,
-  linePage,
-  SetMap,
-  SubscriptionMachine,
-  SubscriptionState,
-} from '../machine/index.ts';
+import { CAUSE_CODES, hashOf, linePage, SetMap, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
 import type {
   Cause,
   Change,
@@ -750,7 +743,9 @@ export class LedSubscription implements Subscription {
       commit: () => this.commit(),
       workers: () =>
         [...this.#consumers.values()].flatMap(({ state, options }) =>
-          state.status.wantsFailedParents === true && !state.status.isCancelled && !this.#closed ? (options.onFailedParent ?? []) : [],
+          state.status.wantsFailedParents === true && !state.status.isCancelled && !this.#closed
+            ? (options.onFailedParent ?? [])
+            : [],
         ),
     });
   }

@@ -64,7 +64,10 @@ it('takes one place for all who poll by a position, and lets them wait side by s
     await run(queue.send(1));
     const [{ position }] = (await ok(`GET /queues/q/events?wait=5s&from=${next}`)).events;
     for (let polls = 0; polls < 1001; polls += 1) await ok(`GET /queues/q/events?from=${position}`);
-    const { events } = cluster.node(1).node.queueEngine.leader(cluster.replica(1, 'q', 0)).subscription('');
+    const { events } = cluster
+      .node(1)
+      .node.queueEngine.leader(cluster.replica(1, 'q', 0))
+      .subscription('');
     const { offset } = await run(queue.send(2));
     await cluster.run(1000);
     const [ended, end] = [[], cluster.replica(1, 'q', 0).highWatermark];

@@ -3,7 +3,14 @@ import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { parsePosition, positionsIn } from '../../../../client/index.ts';
 import type { EventPosition } from '../../../../client/index.ts';
-import { decodeReport, EVENT_LIMITS, EVENT_TYPES, FIRST_CURSOR, NO_LABEL, SHARED_LISTENER } from '../../../../message/index.ts';
+import {
+  decodeReport,
+  EVENT_LIMITS,
+  EVENT_TYPES,
+  FIRST_CURSOR,
+  NO_LABEL,
+  SHARED_LISTENER,
+} from '../../../../message/index.ts';
 import type { EventPages, LoggedEvent } from '../../../../message/index.ts';
 import { reportJson } from '../../../../operations/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
