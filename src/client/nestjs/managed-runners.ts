@@ -4,6 +4,7 @@ import { checkFunction } from '../api/arguments.ts';
 import { stopTimeout } from '../api/background-task.ts';
 import type { QueueMessage, Runner, StopOptions, Worker, WorkerEvents } from '../connect.ts';
 import { pause } from './pause.ts';
+import type { Pause } from './pause.ts';
 
 const FIRST_PAUSE_MS = 1000;
 const LAST_PAUSE_MS = 30_000;
@@ -31,7 +32,8 @@ function deathOf(runner: Runner & { readonly death?: Promise<unknown> }): Promis
 
 export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
   readonly #recovery: Recovery;
-  readonly #stopping = new AbortController();
+  #isStopped = false;
+  #pause: Pause | null = null;
   readonly #ended = Promise.withResolvers<void>();
   readonly done = this.#ended.promise;
   /** Null before the start, and for ever on a mock queue. */
@@ -44,7 +46,7 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
   }
 
   get isStopped(): boolean {
-    return this.#stopping.signal.aborted;
+    return this.#isStopped;
   }
 
   protected get runners(): readonly Inner[] {
@@ -64,7 +66,8 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
 
   async stop(options: StopOptions = {}): Promise<void> {
     stopTimeout(options);
-    this.#stopping.abort();
+    this.#isStopped = true;
+    this.#pause?.end();
     await Promise.all(this.runners.map((runner) => runner.stop(options)));
     this.#ended.resolve();
   }
@@ -95,7 +98,9 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
         isDeleted ||= isDeletion(error);
         this.#recovery.onError(error);
       }
-      await pause(this.inner, pauseMs, this.#stopping.signal);
+      if (this.isStopped) return;
+      this.#pause = pause(this.inner, pauseMs);
+      await this.#pause.over;
       if (this.isStopped) return;
       next = replace;
     }
@@ -217,12 +222,11 @@ export class ManagedWorker extends ManagedRunner<Worker> implements Worker {
 
   /** Stops, and gives the listeners that are still running what is left of the timeout. */
   async shutDown(options: StopOptions): Promise<void> {
-    const [caller, finished] = [currentCall.getStore(), new AbortController()];
-    const timeIsUp = pause(this.inner, stopTimeout(options), finished.signal);
+    const [caller, timeout] = [currentCall.getStore(), pause(this.inner, stopTimeout(options))];
     await this.stop(options);
     const calls = [...this.#calls].flatMap(([call, running]) => (call === caller ? [] : [running]));
-    await Promise.race([Promise.allSettled(calls), timeIsUp]);
-    finished.abort();
+    await Promise.race([Promise.allSettled(calls), timeout.over]);
+    timeout.end();
   }
 
   #track(listen: () => unknown): Promise<unknown> {

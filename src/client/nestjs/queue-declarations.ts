@@ -55,10 +55,10 @@ export class QueueDeclarations {
   }
 
   async #until(client: Client, holds: () => boolean): Promise<void> {
-    const done = new AbortController();
-    const check = (): void => (holds() ? done.abort() : undefined);
+    const wait = pause(client, REGISTRATION_WAIT_MS);
+    const check = (): void => (holds() ? wait.end() : undefined);
     this.#onRegistered.add(check);
-    await pause(client, REGISTRATION_WAIT_MS, done.signal);
+    await wait.over;
     this.#onRegistered.delete(check);
   }
 }
