@@ -24,7 +24,7 @@ export class Slices {
   #start: number;
   /** Of the last slices, by their number. */
   readonly #starts = new Float64Array(POLL_TURNS);
-  /** What this slice has charged to light clients, to the others, and without the clock. */
+  /** What this slice has charged to light clients, against a short slice, and without the clock. */
   readonly #used = { lightMs: 0, busyMs: 0, prepaidMs: 0 };
   readonly #short = { until: -1, ms: SHORT_SLICE_MS };
 
@@ -68,9 +68,11 @@ export class Slices {
     this.#short.until = Math.max(this.#short.until, this.number + turns);
   }
 
+  /** Light time beyond its allowance is busy time. Clients that start together are all light, and would fill a whole slice. */
   charge(ms: number, isLight: boolean, isPrepaid: boolean): void {
-    if (isLight) this.#used.lightMs += ms;
-    else this.#used.busyMs += ms;
-    if (isPrepaid) this.#used.prepaidMs += ms;
+    const used = this.#used;
+    used.busyMs += isLight ? Math.min(ms, Math.max(0, used.lightMs + ms - LIGHT_SLICE_MS)) : ms;
+    if (isLight) used.lightMs += ms;
+    if (isPrepaid) used.prepaidMs += ms;
   }
 }

@@ -83,6 +83,14 @@ it('slices are short only for a while after a light request', async () => {
   expect(await turn()).toBeCloseTo(10);
 });
 
+it('slices stay short while many clients start together, which are all light', async () => {
+  const { scheduler, work, turn, request } = eventLoop();
+  for (const budget of Array.from({ length: 200 }, () => scheduler.client())) budget.later(() => work(0.25));
+  await request(scheduler.client(), 0.1);
+  const turns = [await turn(), await turn(), await turn()];
+  expect(Math.max(...turns)).toBeLessThan(4);
+});
+
 it('an overdue client gets many times its share, after the quiet ones', async () => {
   const { scheduler, runFor, busyClients, request } = eventLoop();
   const [overdue, other] = busyClients(80, 2);
