@@ -6,12 +6,24 @@ import { Scheduler } from '../../../../storage/index.ts';
 import type { Clock, WorkBudget } from '../../../../storage/index.ts';
 
 /** The line is overloaded once its oldest append has waited this long. */
-const OVERLOADED_MS = 1000;
+export const OVERLOADED_MS = 1000;
+
+export interface Waiting {
+  readonly since: number;
+  readonly deadline: number;
+  readonly start: () => void;
+}
+
+export function takeNext(line: Waiting[], now: number): Waiting | undefined {
+  const [oldest] = line;
+  const isOverloaded = oldest !== undefined && now - oldest.since > OVERLOADED_MS && now <= oldest.deadline;
+  return isOverloaded ? line.pop() : line.shift();
+}
 
 export class AppendLine {
   readonly #clock: Clock;
   readonly #budget: WorkBudget;
-  readonly #waiting: { readonly since: number; readonly deadline: number; readonly start: () => void }[] = [];
+  readonly #waiting: Waiting[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -27,9 +39,5 @@ export class AppendLine {
     });
   }
 
-  readonly #startNext = (): void => {
-    const [[oldest], now] = [this.#waiting, this.#clock.now()];
-    const isOverloaded = oldest !== undefined && now - oldest.since > OVERLOADED_MS && now <= oldest.deadline;
-    (isOverloaded ? this.#waiting.pop() : this.#waiting.shift())?.start();
-  };
+  readonly #startNext = (): void => takeNext(this.#waiting, this.#clock.now())?.start();
 }
