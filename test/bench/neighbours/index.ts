@@ -19,6 +19,7 @@ import type { Workload } from '../workloads/workload.ts';
 import { amqpPublisher, BUSY_TOPIC, gzipProducers } from './busy-clients.ts';
 import type { BusyLoad } from './busy-clients.ts';
 import { offer } from './overload.ts';
+import { SLOW_GZIP_PROBE, spike } from './spike.ts';
 import { SURVEY } from './survey.ts';
 import { longestTurnMs, TURN_PROBE } from './turn-probe.ts';
 
@@ -137,6 +138,7 @@ const SCENARIOS: readonly (readonly [string, string, (run: Run) => Promise<void>
   ],
   ['overload', '200 producers offer twice the capacity, with timeouts of 1 s', (run) => overload(run, false)],
   ['overload-idempotent', 'the same with idempotent producers, which retry', (run) => overload(run, true)],
+  ['spike', '20 producers of flotilla/client offer eight times the capacity, then half of it', spike],
   ['turns', 'the longest turn of the event loop during each large operation', turns],
 ];
 
@@ -158,7 +160,7 @@ export function neighbourWorkloads(other?: string): readonly Workload[] {
                 settings: { flush, ...TURN_SETTINGS },
                 program: withProbe(program, probes, TURN_PROBE),
               }
-            : { protocols: ['amqp'], settings: { flush }, program }),
+            : { protocols: ['amqp'], settings: { flush }, program: scenario === spike ? withProbe(program, probes, SLOW_GZIP_PROBE) : program }),
         });
         let client: Run['client'] | undefined;
         try {
