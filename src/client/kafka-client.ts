@@ -18,7 +18,7 @@ import { sleep } from '../platform/ports/index.ts';
 import { formatAddress, parseAddress } from './address.ts';
 import type { Address } from './address.ts';
 import type { BrokerLink } from './broker-link.ts';
-import { ClientError, refusal } from './client-error.ts';
+import { ClientError, lacksMemory, refusal } from './client-error.ts';
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS } from './client-options.ts';
 import type { ClientOptions, ClientPorts } from './client-options.ts';
 import { ClusterBinding } from './cluster-binding.ts';
@@ -333,18 +333,22 @@ export class KafkaClient {
     return partition === undefined || partition.leader === null ? null : { ...partition, leader: partition.leader };
   }
 
-  /** Does `work` until it succeeds, fails for good, or the time of the call is over; the last error then stands. */
+  /**
+   * Does `work` until it succeeds, fails for good, or the time of the call is over; the last error then stands.
+   *
+   * @param givesUp by default at a refusal for memory, which its caller should hear of at once
+   */
   async retry<T>(
     work: () => Promise<T>,
     timeoutMs = this.callTimeoutMs,
-    givesUp?: (error: ClientError) => boolean,
+    givesUp: (error: ClientError) => boolean = lacksMemory,
   ): Promise<T> {
     const deadline = this.ports.clock.now() + timeoutMs;
     for (let attempt = 0; ; attempt += 1) {
       try {
         return await work();
       } catch (error) {
-        const again = error instanceof ClientError && error.retriable && !this.#closed && givesUp?.(error) !== true;
+        const again = error instanceof ClientError && error.retriable && !this.#closed && !givesUp(error);
         if (!again || this.ports.clock.now() >= deadline) throw error;
       }
       // A node that is fenced or cut off keeps answering with outdated metadata, so the next attempt asks another.

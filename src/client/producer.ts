@@ -19,7 +19,7 @@ import type { Timer } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
 import { KeyPlacement, lacksEarlierBatch, partitionKey, readBatchFit } from '../message/index.ts';
 import type { BatchFit, Placement } from '../message/index.ts';
-import { ClientError, refusal } from './client-error.ts';
+import { ClientError, lacksMemory, refusal } from './client-error.ts';
 import { Deadlines } from './deadlines.ts';
 import type { KafkaClient } from './kafka-client.ts';
 import { Partitioner } from './partitioner.ts';
@@ -466,7 +466,7 @@ export class Producer {
         if (!(error instanceof ClientError)) throw error;
         for (const queue of this.#queues.values()) {
           queue.lastError = error;
-          if (error.retriable) this.#expire(queue, error);
+          if (error.retriable && !lacksMemory(error)) this.#expire(queue, error);
           else for (const batch of queue.drop(true)) queue.settle(batch, error);
         }
         if (error.retriable) this.#schedule(true);
@@ -536,7 +536,8 @@ export class Producer {
 
   #onError(queue: PartitionQueue, batch: ProducerBatch, error: ClientError): void {
     if (this.#closed !== null || !queue.isInFlight(batch)) return;
-    if (error.retriable) {
+    // A batch that an earlier attempt may have stored goes on, to learn its outcome.
+    if (error.retriable && (batch.inDoubt || !lacksMemory(error))) {
       batch.inDoubt = true;
       queue.fail(batch, error);
       if (queue.drained) this.#recover(queue);

@@ -6,7 +6,7 @@
  *             └── in vain ──▶ whose time is over fails, the rest goes on waiting
  * ```
  */
-import { ClientError } from './client-error.ts';
+import { ClientError, lacksMemory } from './client-error.ts';
 import type { KafkaClient } from './kafka-client.ts';
 
 export interface WaitingForTopic {
@@ -64,7 +64,7 @@ export class TopicSearch {
         await this.#client.retry(() => this.#find(topic).catch(note), first.deadline - clock.now());
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
-        const mayPass = error.retriable && !this.#client.closed;
+        const mayPass = error.retriable && !lacksMemory(error) && !this.#client.closed;
         const alive = mayPass ? line.findIndex(({ deadline }) => deadline > clock.now()) : -1;
         for (const { failed } of line.splice(0, alive < 0 ? line.length : alive)) failed(error);
         continue;

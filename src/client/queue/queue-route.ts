@@ -1,5 +1,5 @@
 /** Chooses the node for a queue request. Every node serves every queue, but a partition's leader saves the relay. */
-import { ClientError } from '../client-error.ts';
+import { ClientError, lacksMemory } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { receiveMessages, settleMessages } from './queue-requests.ts';
 import type { QueueSource, ReceivedMessage, ReceiveRequest } from './queue-requests.ts';
@@ -49,7 +49,7 @@ export function onQueueNode<T>(
     last = await queueNode(kafka, topic, last);
     return request(last);
   };
-  return kafka.within(kafka.retry(attempt, undefined, givesUp), kafka.strictTimeoutMs + waitMs);
+  return kafka.within(kafka.retry(attempt, undefined, (error) => lacksMemory(error) || givesUp?.(error) === true), kafka.strictTimeoutMs + waitMs);
 }
 
 /** Waits up to `waitMs` for messages, across node failures. */

@@ -125,7 +125,8 @@ export class Settler {
     };
     this.#inFlight.add(batch);
     try {
-      await this.#kafka.retry(attempt);
+      // A settlement frees memory, and its job would run again without it.
+      await this.#kafka.retry(attempt, undefined, () => false);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       for (const { done } of batch.open) done(error);

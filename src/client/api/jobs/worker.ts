@@ -16,7 +16,7 @@ import { QUEUE_LIMITS } from '../../../kafka-wire/index.ts';
 import { decodeReport } from '../../../message/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { BrokerLink } from '../../broker-link.ts';
-import { ClientError, lacksMemory } from '../../client-error.ts';
+import { ClientError } from '../../client-error.ts';
 import type { KafkaClient } from '../../kafka-client.ts';
 import { BackupRenewals } from '../../queue/backup-renewals.ts';
 import type { CommitAck } from '../../queue/commit-call.ts';
@@ -242,7 +242,7 @@ export class QueueWorker extends BackgroundTask implements JobWorker<QueueMessag
       if (this.#session !== null) leaders.runIfDue(this.#session.node);
       const { moves } = this.kafka;
       await this.kafka
-        .retry(() => this.#poll(leaders), undefined, lacksMemory)
+        .retry(() => this.#poll(leaders))
         // A new cluster gets a whole timeout for the queue to appear.
         .catch((error: unknown) => (this.kafka.moves === moves ? failIfDeleted(error) : Promise.reject(error)));
     });
