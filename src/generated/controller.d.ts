@@ -650,6 +650,9 @@ export namespace flotilla {
             /** Heartbeat stateBytes. */
             stateBytes: number;
 
+            /** Heartbeat loweredLimits. */
+            loweredLimits: flotilla.controller.Setting.$Properties[];
+
             /**
              * Encodes the specified Heartbeat message. Does not implicitly {@link flotilla.controller.Heartbeat.verify|verify} messages.
              * @param message Heartbeat message or plain object to encode
@@ -706,6 +709,9 @@ export namespace flotilla {
 
                 /** Heartbeat stateBytes */
                 stateBytes?: (number|null);
+
+                /** Heartbeat loweredLimits */
+                loweredLimits?: (flotilla.controller.Setting.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

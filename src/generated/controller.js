@@ -944,6 +944,7 @@ export const flotilla = $root.flotilla = (() => {
 
         controller.Heartbeat = (function() {
             const Heartbeat = function (properties) {
+                this.loweredLimits = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -960,6 +961,7 @@ export const flotilla = $root.flotilla = (() => {
             Heartbeat.prototype.diskAtFloor = false;
             Heartbeat.prototype.settings = null;
             Heartbeat.prototype.stateBytes = 0;
+            Heartbeat.prototype.loweredLimits = $util.emptyArray;
             Heartbeat.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -989,6 +991,9 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.controller.ReportedSettings.encode(message.settings, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
                 if (message.stateBytes != null && $Object.hasOwnProperty.call(message, "stateBytes") && (typeof message.stateBytes === "object" ? message.stateBytes.low || message.stateBytes.high : message.stateBytes !== 0))
                     writer.uint32(/* id 21, wireType 0 =*/168).uint64(message.stateBytes);
+                if (message.loweredLimits != null && message.loweredLimits.length)
+                    for (let i = 0; i < message.loweredLimits.length; ++i)
+                        $root.flotilla.controller.Setting.encode(message.loweredLimits[i], writer.uint32(/* id 22, wireType 2 =*/178).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1115,6 +1120,14 @@ export const flotilla = $root.flotilla = (() => {
                                 message.stateBytes = value;
                             else
                                 delete message.stateBytes;
+                            continue;
+                        }
+                    case 22: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.loweredLimits && message.loweredLimits.length))
+                                message.loweredLimits = [];
+                            message.loweredLimits.push($root.flotilla.controller.Setting.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

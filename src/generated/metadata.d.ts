@@ -921,6 +921,9 @@ export namespace flotilla {
             /** NodeSettings stateBytes. */
             stateBytes: number;
 
+            /** NodeSettings loweredLimits. */
+            loweredLimits: flotilla.metadata.Config.$Properties[];
+
             /**
              * Encodes the specified NodeSettings message. Does not implicitly {@link flotilla.metadata.NodeSettings.verify|verify} messages.
              * @param message NodeSettings message or plain object to encode
@@ -965,6 +968,9 @@ export namespace flotilla {
 
                 /** NodeSettings stateBytes */
                 stateBytes?: (number|null);
+
+                /** NodeSettings loweredLimits */
+                loweredLimits?: (flotilla.metadata.Config.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

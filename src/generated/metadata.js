@@ -1304,6 +1304,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.follows = [];
                 this.differs = [];
                 this.anonymous = [];
+                this.loweredLimits = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1316,6 +1317,7 @@ export const flotilla = $root.flotilla = (() => {
             NodeSettings.prototype.differs = $util.emptyArray;
             NodeSettings.prototype.anonymous = $util.emptyArray;
             NodeSettings.prototype.stateBytes = 0;
+            NodeSettings.prototype.loweredLimits = $util.emptyArray;
             NodeSettings.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1343,6 +1345,9 @@ export const flotilla = $root.flotilla = (() => {
                         $root.flotilla.metadata.Config.encode(message.anonymous[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.stateBytes != null && $Object.hasOwnProperty.call(message, "stateBytes") && (typeof message.stateBytes === "object" ? message.stateBytes.low || message.stateBytes.high : message.stateBytes !== 0))
                     writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.stateBytes);
+                if (message.loweredLimits != null && message.loweredLimits.length)
+                    for (let i = 0; i < message.loweredLimits.length; ++i)
+                        $root.flotilla.metadata.Config.encode(message.loweredLimits[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1430,6 +1435,14 @@ export const flotilla = $root.flotilla = (() => {
                                 message.stateBytes = value;
                             else
                                 delete message.stateBytes;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.loweredLimits && message.loweredLimits.length))
+                                message.loweredLimits = [];
+                            message.loweredLimits.push($root.flotilla.metadata.Config.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

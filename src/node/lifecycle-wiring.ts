@@ -42,6 +42,10 @@ export function makeLifecycle(
       registration: registration(config, store, incarnation, parts.memory.stateBytes),
       stateBytes: () =>
         parts.memory.isHeapShort && parts.image().featureLevel >= FeatureLevel.V10 ? HEAP_SHORT_STATE_BYTES : undefined,
+      loweredLimits() {
+        const limits = parts.memory.recount();
+        return parts.image().featureLevel >= FeatureLevel.V10 ? limits : undefined;
+      },
       client: parts.client,
       clock: ports.clock,
       sink: ports.log,

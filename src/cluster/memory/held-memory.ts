@@ -11,8 +11,8 @@ import type { StateKind } from './kinds.ts';
 const TIMES_FREE = 8;
 
 export interface HeldLimits {
-  /** What the kind can always have. Cheap. */
-  readonly floor: () => number;
+  /** What the kind can always have. */
+  readonly floor: number;
   /** With what it can borrow now. */
   readonly limit: () => number;
   readonly isHeapShort: () => boolean;
@@ -58,7 +58,7 @@ export class HeldMemory {
   room(holder: string, wanted: number): number {
     if (this.#limits.isHeapShort()) return 0;
     const held = this.#held.get(holder) ?? 0;
-    const room = (TIMES_FREE * (this.#limits.floor() - this.#bytes) - held) / (TIMES_FREE + 1);
+    const room = (TIMES_FREE * (this.#limits.floor - this.#bytes) - held) / (TIMES_FREE + 1);
     return room >= wanted ? room : Math.max(0, (TIMES_FREE * (this.limit() - this.#bytes) - held) / (TIMES_FREE + 1));
   }
 
@@ -69,7 +69,7 @@ export class HeldMemory {
   /** For what another node has admitted: whether the kind is above its limit, and this holder has more than the average. */
   isOverdrawnBy(holder: string): boolean {
     if (this.#limits.isHeapShort()) return true;
-    const isOver = this.#bytes > this.#limits.floor() && this.#bytes > this.limit();
+    const isOver = this.#bytes > this.#limits.floor && this.#bytes > this.limit();
     return isOver && (this.#held.get(holder) ?? 0) * this.#held.size >= this.#bytes;
   }
 }

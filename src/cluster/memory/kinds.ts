@@ -6,12 +6,16 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 
 const KIB = 1024;
+/** A twentieth of the state memory. */
+const HELD_RESERVE = 1 / 14;
 
 interface KindDefinition {
   /** Completes "no memory for more …". */
   readonly label: string;
-  /** Of the state memory. The shares add up to more than 1, because no node fills them all. `HeapGuard` stops one that tries. */
+  /** Of the state memory. The shares add up to more than 1, so a kind gets its share only while the others leave it. */
   readonly share: number;
+  /** Of the share; see {@link kindReserve}. A tenth if absent. */
+  readonly reserve?: number;
   /** It is held in buffers. */
   readonly isOffHeap?: true;
   /** Clients work without it, so a full share is no reason for a warning. */
@@ -122,21 +126,24 @@ export const STATE_KINDS = {
   },
   connections: {
     label: 'connections',
-    share: 0.15,
+    share: 0.7,
+    reserve: HELD_RESERVE,
     // By protocol. An AMQP connection includes one channel.
     costs: { kafka: 8 * KIB, amqp: 20 * KIB, other: 14 * KIB },
     remedy: 'close unused clients, reuse connections',
   },
   consumers: {
     label: 'consumers',
-    share: 0.1,
+    share: 0.7,
+    reserve: HELD_RESERVE,
     // `partition`: on the consumer's node. `attachment`: on each partition's leader, which also compiles the selector.
     costs: { partition: 4 * KIB, attachment: 3584, selectorCharacter: 64 },
     remedy: 'stop unused consumers and workers, use fewer partitions',
   },
   locks: {
     label: 'locked messages',
-    share: 0.1,
+    share: 0.7,
+    reserve: HELD_RESERVE,
     costs: { lock: 360 },
     remedy: 'acknowledge or release what consumers have received, shorten their locks',
   },
@@ -154,6 +161,12 @@ export type StateKind = keyof typeof STATE_KINDS;
 /** A kind's limit in bytes on a node with this much state memory. An unknown size limits nothing. */
 export function kindLimit(stateBytes: number | undefined, kind: StateKind): number {
   return stateBytes === undefined ? Infinity : Math.floor(stateBytes * STATE_KINDS[kind].share);
+}
+
+/** The part of its share that the other kinds never take, so that a leak of theirs does not stop it. */
+export function kindReserve(stateBytes: number, kind: StateKind): number {
+  const { reserve = 0.1 }: KindDefinition = STATE_KINDS[kind];
+  return Math.floor(kindLimit(stateBytes, kind) * reserve);
 }
 
 /** Above this share of the old space, V8 does little but collect garbage. */
@@ -176,7 +189,10 @@ export function nodeStateBytes({ brokers }: Pick<MetadataImage, 'brokers'>, node
 }
 
 export function nodeLimit(image: Pick<MetadataImage, 'brokers'>, node: NodeId, kind: StateKind): number {
-  return kindLimit(nodeStateBytes(image, node), kind);
+  const broker = image.brokers.get(node);
+  // What a fenced node held for its clients has ended with its process.
+  const lowered = broker?.fenced === true ? undefined : broker?.settings?.loweredLimits?.[kind];
+  return Math.min(kindLimit(nodeStateBytes(image, node), kind), lowered ?? Infinity);
 }
 
 /** The limit of the smallest registered node, fenced or not. It applies to state that any node may have to hold. */

@@ -1,13 +1,17 @@
 /** One node's state memory: its limits, and the usage that the node's parts report for metrics and warnings. */
+import type { LoweredLimits } from '../metadata/index.ts';
 import { HeldMemory } from './held-memory.ts';
-import { kindLimit, STATE_KINDS } from './kinds.ts';
+import { kindLimit, kindReserve, STATE_KINDS } from './kinds.ts';
 import type { StateKind } from './kinds.ts';
 
 /** Operators are warned from this share of a limit. */
 export const WARNING_SHARE = 0.8;
 
-/** Of the state memory: the most that a kind can have with what it borrows. */
-const BORROWED_SHARE = 0.7;
+const HEAP_KINDS = (Object.keys(STATE_KINDS) as StateKind[]).filter((kind) => !('isOffHeap' in STATE_KINDS[kind]));
+/** Their limits are read from the metadata, also on other nodes. */
+const REPORTED_KINDS: readonly StateKind[] = ['replicas', 'groups', 'configs', 'transactions', 'schedules', 'routing', 'schemas', 'security', 'tiers'];
+/** Of the state memory. Each change of a reported limit is a record in the metadata, so it moves in steps. */
+const REPORT_STEP = 1 / 64;
 /** Even the smallest node serves a few hundred clients. */
 const HELD_BYTES_MIN = 8 << 20;
 
@@ -38,6 +42,9 @@ export class StateMemory {
   /** How often the heap has become nearly full. */
   shortages = 0;
   #isHeapShort = false;
+  #lowered: LoweredLimits = {};
+  /** As of the last {@link recount}, because some sources visit every partition. Connections, consumers and locks are not in it. */
+  readonly #counted = new Map<StateKind, number>();
   readonly #caches: (() => void)[] = [];
   readonly #sources = new Map<StateKind, UsageSource>();
   readonly #described = new Map<StateKind, { readonly bytes: number; readonly text: string }>();
@@ -67,9 +74,43 @@ export class StateMemory {
     this.#caches.push(drop);
   }
 
-  /** In bytes; Infinity if unknown. */
+  /** The kind's share in bytes; Infinity if unknown. */
   limit(kind: StateKind): number {
     return kindLimit(this.stateBytes, kind);
+  }
+
+  /** Its share, or less if the other kinds and their reserves leave less of the state memory. */
+  available(kind: StateKind): number {
+    const { stateBytes } = this;
+    if (stateBytes === undefined) return this.limit(kind);
+    let left = stateBytes;
+    for (const other of HEAP_KINDS) {
+      const bytes = this.#counted.get(other) ?? this.#sources.get(other)?.bytes() ?? 0;
+      if (other !== kind) left -= Math.max(bytes, kindReserve(stateBytes, other));
+    }
+    return Math.min(this.limit(kind), Math.max(left, kindReserve(stateBytes, kind)));
+  }
+
+  /**
+   * Counts the kinds again, for a heartbeat. Returns the limits that are below their share, if any. One falls as soon as it is too
+   * high, and rises once it is two steps too low.
+   */
+  recount(): LoweredLimits | undefined {
+    const { stateBytes } = this;
+    if (stateBytes === undefined) return undefined;
+    for (const kind of HEAP_KINDS) {
+      const source = this.#sources.get(kind);
+      if (source !== undefined && !(source instanceof HeldMemory)) this.#counted.set(kind, source.bytes());
+    }
+    const step = Math.ceil(stateBytes * REPORT_STEP);
+    const lowered = REPORTED_KINDS.flatMap((kind) => {
+      const [bytes, last = Infinity] = [this.available(kind), this.#lowered[kind]];
+      if (bytes >= this.limit(kind)) return [];
+      if (last <= bytes && bytes < last + 2 * step) return [[kind, last] as const];
+      return [[kind, Math.max(bytes - (bytes % step), kindReserve(stateBytes, kind))] as const];
+    });
+    this.#lowered = Object.fromEntries(lowered);
+    return lowered.length === 0 ? undefined : this.#lowered;
   }
 
   /** A kind has one source. */
@@ -95,13 +136,9 @@ export class StateMemory {
   }
 
   #held(kind: StateKind, fixedBytes: number | undefined): HeldMemory {
-    const floor = (): number => fixedBytes ?? Math.max(HELD_BYTES_MIN, this.limit(kind));
-    const limit = (): number => {
-      if (this.stateBytes === undefined || fixedBytes !== undefined) return floor();
-      const unused = this.stateBytes - this.heapBytes() + held.bytes();
-      return Math.max(floor(), Math.floor(Math.min(unused, this.stateBytes * BORROWED_SHARE)));
-    };
-    const held: HeldMemory = new HeldMemory(kind, { floor, limit, isHeapShort: () => this.#isHeapShort });
+    const floor = fixedBytes ?? Math.max(HELD_BYTES_MIN, kindReserve(this.stateBytes ?? Infinity, kind));
+    const limit = (): number => fixedBytes ?? Math.max(floor, this.available(kind));
+    const held = new HeldMemory(kind, { floor, limit, isHeapShort: () => this.#isHeapShort });
     this.report(kind, held);
     return held;
   }

@@ -44,14 +44,16 @@ export {
   differingKeys,
   hasOtherSettings,
   OTHER_SETTINGS,
+  readLoweredLimits,
   readReportedSettings,
   reportingNodes,
   settingsEdit,
+  writeLoweredLimits,
   writeReportedSettings,
 } from './node-settings.ts';
 export type { ReportingNode } from './node-settings.ts';
 export { ACCESS_LEVELS } from './node-settings-types.ts';
-export type { AccessLevel, Guard, NodeSettings, PortAccess, ReportedSettings } from './node-settings-types.ts';
+export type { AccessLevel, Guard, LoweredLimits, NodeSettings, PortAccess, ReportedSettings } from './node-settings-types.ts';
 export {
   CHOOSE_PEER_TLS,
   exposedClientPort,

@@ -16,6 +16,9 @@ export type AccessLevel = (typeof ACCESS_LEVELS)[number];
 /** By the name of each port that the node serves. */
 export type PortAccess = Readonly<Record<string, AccessLevel>>;
 
+/** By kind of state, in bytes: the limits that a node's other kinds have pushed below their share. */
+export type LoweredLimits = Readonly<Record<string, number>>;
+
 export interface ReportedSettings {
   /** The settings that must agree, without those that have their default. */
   readonly values: SettingValues;
@@ -32,4 +35,6 @@ export interface NodeSettings extends ReportedSettings {
   readonly follows: readonly string[];
   /** Settings in which it has differed from every member since it joined. */
   readonly differs: readonly string[];
+  /** Absent: there are none. */
+  readonly loweredLimits?: LoweredLimits;
 }

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage } from './image.ts';
 import { ACCESS_LEVELS, GUARDS } from './node-settings-types.ts';
-import type { Guard, NodeSettings, ReportedSettings, SettingValues as Values } from './node-settings-types.ts';
+import type { Guard, LoweredLimits, NodeSettings, ReportedSettings, SettingValues as Values } from './node-settings-types.ts';
 
 /** A read-only broker config that only a node with other settings has. It names them. */
 export const OTHER_SETTINGS = 'flotilla.differing.settings';
@@ -82,6 +82,7 @@ interface ReportMessage {
 interface SettingsMessage extends ReportMessage {
   readonly follows?: string[] | null;
   readonly differs?: string[] | null;
+  readonly loweredLimits?: Entry[] | null;
 }
 
 const writeValues = (values: Values): Entry[] => Object.entries(values).map(([key, value]) => ({ key, value }));
@@ -117,10 +118,19 @@ export function readReportedSettings({
   };
 }
 
+export function writeLoweredLimits(limits: LoweredLimits = {}): Entry[] {
+  return Object.entries(limits).map(([key, bytes]) => ({ key, value: String(bytes) }));
+}
+
+export function readLoweredLimits(entries: readonly Entry[] | null | undefined): Pick<NodeSettings, 'loweredLimits'> {
+  const limits = (entries ?? []).map(({ key, value }) => [key ?? '', Number(value)] as const);
+  return limits.length === 0 ? {} : { loweredLimits: Object.fromEntries(limits) };
+}
+
 export function writeNodeSettings(settings: NodeSettings): SettingsMessage {
-  return { ...writeReportedSettings(settings), follows: [...settings.follows], differs: [...settings.differs] };
+  return { ...writeReportedSettings(settings), follows: [...settings.follows], differs: [...settings.differs], loweredLimits: writeLoweredLimits(settings.loweredLimits) };
 }
 
 export function readNodeSettings(message: SettingsMessage): NodeSettings {
-  return { ...readReportedSettings(message), follows: message.follows ?? [], differs: message.differs ?? [] };
+  return { ...readReportedSettings(message), follows: message.follows ?? [], differs: message.differs ?? [], ...readLoweredLimits(message.loweredLimits) };
 }

@@ -49,7 +49,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
 
 function fetchSessions({ memory, options: { config, ports } }: NodeServices): FetchSessions {
   const { partition } = STATE_KINDS.sessions.costs;
-  const partitionsMax = (): number => (memory.isHeapShort ? 0 : memory.limit('sessions') / partition);
+  const partitionsMax = (): number => (memory.isHeapShort ? 0 : memory.available('sessions') / partition);
   const sessions = new FetchSessions(
     config.limits.fetchSessionsMax,
     ports.random.fork('fetch sessions'),

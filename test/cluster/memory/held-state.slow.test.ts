@@ -74,6 +74,61 @@ it('keeps a reserve of connections for the CLI and health checks, which silent c
   expect(await told(connect('later').listTopics())).toBe('done');
 });
 
+it('tells each call at once that its connection was refused for memory, and keeps its consumers going', async () => {
+  const { cluster, connect, told, errors, memory, clients, run } = await open();
+  const app = connect('app');
+  const jobs = await run(app.queue('jobs'));
+  await run(Promise.all([jobs.send('first'), app.produce('t', 'first')]));
+  const [worked, consumed] = [[], []];
+  jobs.work(({ value }) => void worked.push(String(value)));
+  await run(app.consume('t', ({ value }) => void consumed.push(String(value)), { group: 'g', from: 'earliest' }));
+  await cluster.run(2000);
+  const taken = memory.connections.limit();
+  memory.connections.add('others', taken);
+  while (clients.closeLargest().length > 0) await cluster.run(10);
+  const calls = {
+    list: () => app.listTopics(),
+    create: () => app.createTopic('new'),
+    produce: () => app.produce('t', 'refused'),
+    send: () => jobs.send('refused'),
+    once: () => jobs.send('refused', { dedupeId: 'a' }),
+    receive: () => jobs.receive(),
+    commit: () => app.atomically((tx) => tx.send(jobs, 'refused')),
+    consume: () => app.consume('t', () => undefined, { group: 'other' }),
+    fresh: () => connect('late').produce('t', 'refused'),
+  };
+  for (const [name, call] of Object.entries(calls)) {
+    const startedAt = cluster.world.now();
+    expect.soft(await told(call()), name).toMatch(/no memory for more connections/);
+    expect.soft(cluster.world.now() - startedAt, name).toBeLessThan(1000);
+  }
+  await cluster.run(10_000);
+  expect(errors.join()).toMatch(/no memory for more connections/);
+  memory.connections.add('others', -taken);
+  await run(Promise.all([jobs.send('last'), app.produce('t', 'last')]));
+  await cluster.run(60_000);
+  expect([worked, [...new Set(consumed)]]).toEqual(times(2, () => ['first', 'last']));
+});
+
+it('lowers the limit of topics while another node is full of connections, but not that of dead-letter queues', async () => {
+  const { cluster, connect, told, run } = await open(3);
+  const client = connect('app');
+  const jobs = await run(client.queue('jobs', { partitions: 20, maxAttempts: 1 }));
+  const { connections } = cluster.node(3).node.memory;
+  connections.add('others', 7 << 20);
+  cluster.node(3).node.memory.locks.add('others', 1 << 20);
+  await cluster.run(3000);
+  expect(await told(client.createTopic('new', { partitions: 50 }))).toMatch(/no memory for more topics .* on node 3/);
+  await run(jobs.send('x'));
+  const [job] = await run(jobs.receive({ wait: '1s' }));
+  await run(job.retry());
+  await cluster.run(3000);
+  expect(JSON.stringify(await run(client.listQueues()))).toContain('jobs.dlq');
+  connections.add('others', -(7 << 20));
+  await cluster.run(3000);
+  expect(await told(client.createTopic('new', { partitions: 50 }))).toBe('done');
+});
+
 it('refuses growth in the whole cluster while one heap is nearly full, and still deletes', async () => {
   const { cluster, connect, told, memory, run } = await open(3);
   const cli = connect('operator', { clientId: 'flotilla-cli' });

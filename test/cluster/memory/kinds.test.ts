@@ -1,4 +1,5 @@
 /** The size of a node's state memory, and its division among the kinds. */
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   clusterLimit,
@@ -33,7 +34,37 @@ it('lets connections borrow what is unused, refuses the largest holder first, an
   expect(fill(memory.connections, 'leak')).toBe(62);
   expect(memory.connections.admits('other', MIB)).toBe(true);
   expect(memory.connections.describe()).toBe('100% of that for leak');
-  expect([fill(memory.locks, 'leak'), fill(memory.consumers, 'leak')]).toEqual([34, 9]);
+  expect([fill(memory.locks, 'leak'), fill(memory.consumers, 'leak')]).toEqual([11, 7]);
+});
+
+it('keeps all kinds together within the state memory, in whatever order they fill', async () => {
+  const kinds = Object.keys(STATE_KINDS).filter((kind) => !STATE_KINDS[kind].isOffHeap && kind !== 'producers');
+  await fc.assert(
+    fc.asyncProperty(fc.shuffledSubarray(kinds, { minLength: kinds.length }), async (order) => {
+      const memory = new StateMemory(1000 * MIB);
+      for (const kind of order) {
+        const settings = { stateBytes: memory.stateBytes, loweredLimits: memory.recount() };
+        const reported = clusterLimit({ brokers: new Map([[1, { settings }]]) }, kind);
+        const bytes = memory[kind]?.limit() ?? (kind === 'sessions' ? memory.available(kind) : reported);
+        expect(bytes).toBeGreaterThanOrEqual(Math.floor(memory.limit(kind) / 14));
+        if (kind in memory) memory[kind].add('leak', bytes);
+        else memory.report(kind, { bytes: () => bytes });
+      }
+      expect(memory.heapBytes()).toBeLessThanOrEqual(1000 * MIB);
+    }),
+  );
+});
+
+it('reports no limit while every share fits, and does not follow small changes', () => {
+  const memory = new StateMemory(640 * MIB);
+  expect(memory.recount()).toBeUndefined();
+  memory.locks.add('jobs', 200 * MIB);
+  const lowered = memory.recount();
+  expect(Object.keys(lowered)).toEqual(['replicas']);
+  memory.locks.add('jobs', -10 * MIB);
+  expect(memory.recount()).toEqual(lowered);
+  memory.locks.add('jobs', -190 * MIB);
+  expect(memory.recount()).toBeUndefined();
 });
 
 it('takes a nearly full heap for a limit of 0, but not once its node is fenced', () => {

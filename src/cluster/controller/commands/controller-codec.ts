@@ -16,8 +16,10 @@ import type { ItemResult, Refusal, RefusalReason } from './refusal.ts';
 import {
   matchedTermOf,
   readListeners,
+  readLoweredLimits,
   readReportedSettings,
   uncheckedFlag,
+  writeLoweredLimits,
   writeReportedSettings,
 } from '../../metadata/index.ts';
 import type { AlterPartition } from '../elections/decide-partition.ts';
@@ -62,7 +64,7 @@ export function methodOf<C extends RemoteCommand>({ kind }: C): Method<C, Outcom
 
 function encodeHeartbeat(command: BrokerHeartbeat): Uint8Array {
   const settings = command.settings === undefined ? null : writeReportedSettings(command.settings);
-  return wire.Heartbeat.encode({ ...command, settings }).finish();
+  return wire.Heartbeat.encode({ ...command, settings, loweredLimits: writeLoweredLimits(command.loweredLimits) }).finish();
 }
 
 function encodeAlterPartition(command: AlterPartition): Uint8Array {
@@ -141,6 +143,7 @@ function readHeartbeat(message: flotilla.controller.Heartbeat.$Properties): Brok
     ...uncheckedFlag(message),
     ...(message.settings && { settings: readReportedSettings(message.settings) }),
     ...(message.stateBytes ? { stateBytes: message.stateBytes } : {}),
+    ...readLoweredLimits(message.loweredLimits),
   };
 }
 

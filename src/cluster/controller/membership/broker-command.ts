@@ -2,7 +2,7 @@
 import type { DirectoryId, Incarnation, NodeId, Offset } from '../../../../raft/index.ts';
 import type { LevelRange } from '../../../platform/feature-level/index.ts';
 import type { Endpoint } from '../../../platform/ports/index.ts';
-import type { ListenerEndpoint, ReportedSettings } from '../../metadata/index.ts';
+import type { ListenerEndpoint, LoweredLimits, ReportedSettings } from '../../metadata/index.ts';
 import type { BrokerLife, FoundReplica } from '../commands/broker-reports.ts';
 
 export interface RegisterBroker extends BrokerLife {
@@ -48,4 +48,6 @@ export interface BrokerHeartbeat extends BrokerLife {
   readonly settings?: ReportedSettings;
   /** Always sent, because the controller's image may come from a release that drops it. */
   readonly stateBytes?: number;
+  /** Feature level 10. Absent: there are none. */
+  readonly loweredLimits?: LoweredLimits;
 }

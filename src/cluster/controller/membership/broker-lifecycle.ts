@@ -51,6 +51,8 @@ export interface BrokerLifecyclePorts {
   readonly hasUncheckedLogs?: () => boolean;
   /** If it returns a number, the heartbeat reports that instead of the registration's state memory. */
   readonly stateBytes?: () => number | undefined;
+  /** Asked for each heartbeat. Undefined: there are none. */
+  readonly loweredLimits?: () => BrokerHeartbeat['loweredLimits'];
   /** Asked for each heartbeat. */
   readonly space?: SpaceReports;
   /** Called on each change of state. On `superseded` the process must end: another one owns this node id. */
@@ -225,6 +227,7 @@ export class BrokerLifecycle {
     const applied = image();
     const own = applied.brokers.get(node);
     const lacksSettings = own?.incarnation === incarnation && own.settings === undefined;
+    const loweredLimits = this.#ports.loweredLimits?.();
     const command: BrokerHeartbeat = {
       kind: 'broker-heartbeat',
       node,
@@ -238,6 +241,7 @@ export class BrokerLifecycle {
       ...(this.#ports.hasUncheckedLogs?.() === true && { hasUncheckedLogs: true }),
       ...(lacksSettings && settings && { settings }),
       ...(settings?.stateBytes !== undefined && { stateBytes: this.#ports.stateBytes?.() ?? settings.stateBytes }),
+      ...(loweredLimits && { loweredLimits }),
     };
     const began = clock.now();
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');

@@ -56,15 +56,17 @@ function settingsSet({ node, incarnation }: Broker, settings: NodeSettings): Met
   return { kind: 'broker-settings-set', node, incarnation, settings };
 }
 
-/** A node whose registration lacks its settings, or its state memory, sends them with a heartbeat. */
+/** A node whose registration lacks its settings, or whose limits on state have changed, sends them with a heartbeat. */
 export function lateSettings(image: MetadataImage, heartbeat: BrokerHeartbeat): MetadataRecord[] {
-  const { node, incarnation, settings, stateBytes } = heartbeat;
+  const { node, incarnation, settings, stateBytes, loweredLimits } = heartbeat;
   const broker = image.brokers.get(node);
   if (broker?.incarnation !== incarnation) return [];
   if (broker.settings === undefined)
     return settings === undefined ? [] : [settingsSet(broker, { ...settings, follows: [], differs: [] })];
-  if (stateBytes === undefined || stateBytes === broker.settings.stateBytes) return [];
-  return [settingsSet(broker, { ...broker.settings, stateBytes })];
+  const { loweredLimits: recorded, ...kept } = broker.settings;
+  const isKnown = stateBytes === kept.stateBytes && JSON.stringify(loweredLimits) === JSON.stringify(recorded);
+  if (stateBytes === undefined || isKnown) return [];
+  return [settingsSet(broker, { ...kept, stateBytes, ...(loweredLimits && { loweredLimits }) })];
 }
 
 function changesComparison(record: MetadataRecord): boolean {
