@@ -49,7 +49,10 @@ export function onQueueNode<T>(
     last = await queueNode(kafka, topic, last);
     return request(last);
   };
-  return kafka.within(kafka.retry(attempt, undefined, (error) => lacksMemory(error) || givesUp?.(error) === true), kafka.strictTimeoutMs + waitMs);
+  return kafka.within(
+    kafka.retry(attempt, undefined, (error) => lacksMemory(error) || givesUp?.(error) === true),
+    kafka.strictTimeoutMs + waitMs,
+  );
 }
 
 /** Waits up to `waitMs` for messages, across node failures. */

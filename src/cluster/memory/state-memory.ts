@@ -9,7 +9,17 @@ export const WARNING_SHARE = 0.8;
 
 const HEAP_KINDS = (Object.keys(STATE_KINDS) as StateKind[]).filter((kind) => !('isOffHeap' in STATE_KINDS[kind]));
 /** Their limits are read from the metadata, also on other nodes. */
-const REPORTED_KINDS: readonly StateKind[] = ['replicas', 'groups', 'configs', 'transactions', 'schedules', 'routing', 'schemas', 'security', 'tiers'];
+const REPORTED_KINDS: readonly StateKind[] = [
+  'replicas',
+  'groups',
+  'configs',
+  'transactions',
+  'schedules',
+  'routing',
+  'schemas',
+  'security',
+  'tiers',
+];
 /** Of the state memory. Each change of a reported limit is a record in the metadata, so it moves in steps. */
 const REPORT_STEP = 1 / 64;
 /** Even the smallest node serves a few hundred clients. */

@@ -53,7 +53,14 @@ export {
 } from './node-settings.ts';
 export type { ReportingNode } from './node-settings.ts';
 export { ACCESS_LEVELS } from './node-settings-types.ts';
-export type { AccessLevel, Guard, LoweredLimits, NodeSettings, PortAccess, ReportedSettings } from './node-settings-types.ts';
+export type {
+  AccessLevel,
+  Guard,
+  LoweredLimits,
+  NodeSettings,
+  PortAccess,
+  ReportedSettings,
+} from './node-settings-types.ts';
 export {
   CHOOSE_PEER_TLS,
   exposedClientPort,

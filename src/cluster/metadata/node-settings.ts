@@ -2,7 +2,13 @@
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage } from './image.ts';
 import { ACCESS_LEVELS, GUARDS } from './node-settings-types.ts';
-import type { Guard, LoweredLimits, NodeSettings, ReportedSettings, SettingValues as Values } from './node-settings-types.ts';
+import type {
+  Guard,
+  LoweredLimits,
+  NodeSettings,
+  ReportedSettings,
+  SettingValues as Values,
+} from './node-settings-types.ts';
 
 /** A read-only broker config that only a node with other settings has. It names them. */
 export const OTHER_SETTINGS = 'flotilla.differing.settings';
@@ -128,9 +134,19 @@ export function readLoweredLimits(entries: readonly Entry[] | null | undefined):
 }
 
 export function writeNodeSettings(settings: NodeSettings): SettingsMessage {
-  return { ...writeReportedSettings(settings), follows: [...settings.follows], differs: [...settings.differs], loweredLimits: writeLoweredLimits(settings.loweredLimits) };
+  return {
+    ...writeReportedSettings(settings),
+    follows: [...settings.follows],
+    differs: [...settings.differs],
+    loweredLimits: writeLoweredLimits(settings.loweredLimits),
+  };
 }
 
 export function readNodeSettings(message: SettingsMessage): NodeSettings {
-  return { ...readReportedSettings(message), follows: message.follows ?? [], differs: message.differs ?? [], ...readLoweredLimits(message.loweredLimits) };
+  return {
+    ...readReportedSettings(message),
+    follows: message.follows ?? [],
+    differs: message.differs ?? [],
+    ...readLoweredLimits(message.loweredLimits),
+  };
 }

@@ -160,7 +160,11 @@ export function neighbourWorkloads(other?: string): readonly Workload[] {
                 settings: { flush, ...TURN_SETTINGS },
                 program: withProbe(program, probes, TURN_PROBE),
               }
-            : { protocols: ['amqp'], settings: { flush }, program: scenario === spike ? withProbe(program, probes, SLOW_GZIP_PROBE) : program }),
+            : {
+                protocols: ['amqp'],
+                settings: { flush },
+                program: scenario === spike ? withProbe(program, probes, SLOW_GZIP_PROBE) : program,
+              }),
         });
         let client: Run['client'] | undefined;
         try {

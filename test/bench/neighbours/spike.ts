@@ -39,7 +39,8 @@ interface Send {
 async function capacityOf(producers: readonly Client[]): Promise<number> {
   const [startedAt, rounds, batch] = [performance.now(), 3, 10];
   const send = async (producer: Client): Promise<void> => {
-    for (let round = 0; round < rounds; round += 1) await Promise.all(Array.from({ length: batch }, () => producer.produce(TOPIC, VALUE)));
+    for (let round = 0; round < rounds; round += 1)
+      await Promise.all(Array.from({ length: batch }, () => producer.produce(TOPIC, VALUE)));
   };
   await Promise.all(producers.map(send));
   return (1000 * rounds * batch * producers.length) / (performance.now() - startedAt);

@@ -64,7 +64,11 @@ export function methodOf<C extends RemoteCommand>({ kind }: C): Method<C, Outcom
 
 function encodeHeartbeat(command: BrokerHeartbeat): Uint8Array {
   const settings = command.settings === undefined ? null : writeReportedSettings(command.settings);
-  return wire.Heartbeat.encode({ ...command, settings, loweredLimits: writeLoweredLimits(command.loweredLimits) }).finish();
+  return wire.Heartbeat.encode({
+    ...command,
+    settings,
+    loweredLimits: writeLoweredLimits(command.loweredLimits),
+  }).finish();
 }
 
 function encodeAlterPartition(command: AlterPartition): Uint8Array {

@@ -254,7 +254,11 @@ export class Committer {
     return this.#window.run(participantsKey(parts.map(({ participant }) => participant)), deadline, commit);
   }
 
-  async #attempt(plan: SharablePlan, identity: CommitIdentity | undefined, followsAnother: boolean): Promise<Committed> {
+  async #attempt(
+    plan: SharablePlan,
+    identity: CommitIdentity | undefined,
+    followsAnother: boolean,
+  ): Promise<Committed> {
     const sends = this.#sendsTo(plan.parts, 'queue');
     const mayDeadlock = sends.length > 1 && sends.filter((part) => this.#isLimited(part)).length > 1;
     for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts += 1) {
