@@ -53,7 +53,7 @@ function aclCommands(acl: Command, on: On): void {
       .option('--prefixed', 'the resource names are prefixes')
       .option('--deny', 'deny rules instead of allow rules');
 
-  const add = examples(common(change('add', 'add ACLs')), [
+  const add = examples(withDryRun(common(change('add', 'add ACLs'))), [
     'acl add --principal alice --operation write --topic orders',
     'acl add --principal bob --operation read --topic shop. --group shop. --prefixed',
     'acl add --principal carol --operation read --topic exchange:amq.topic:prices',

@@ -16,10 +16,10 @@ function throttleOption(): Option {
     .conflicts('cancel');
 }
 
-function moveOptions(command: Command): Command {
+function moveOptions(command: Command, dryRun = 'only check and show the moves'): Command {
   return command
     .addOption(throttleOption())
-    .option('--dry-run', 'only check and show the moves')
+    .option('--dry-run', dryRun)
     .option('--no-wait', 'exit once the moves have started');
 }
 
@@ -97,6 +97,7 @@ export function replicationFactorOptions(alter: Command): void {
     wholeNumber('--replication-factor', 1, 32),
   );
   const known = alter.options.length;
-  for (const option of moveOptions(alter.addOption(factor)).options.slice(known))
-    option.conflicts(['partitions', 'config', 'deleteConfig']);
+  const dryRun = 'only show the moves, or what the configs would delete, fail or stop';
+  for (const option of moveOptions(alter.addOption(factor), dryRun).options.slice(known))
+    option.conflicts(option.long === '--dry-run' ? 'partitions' : ['partitions', 'config', 'deleteConfig']);
 }

@@ -51,4 +51,7 @@ it('shows each level with its counts, and names a buried child with its parent',
     waits: [{ problems: [{ id: failed.id }, { id: buried.id, state: 'buried' }] }, { id: nested.id, depth: 1 }],
   });
   expect((await run(parents.list())).jobs).toMatchObject([{ state: 'waiting', dueAt: expect.any(Number) }]);
+
+  const wide = await startWait(run, parents, work, Array.from({ length: 14 }, (_, at) => at));
+  expect(await printed(showTree, wide.id)).toContain('and 4 more that have failed or are unfinished');
 });

@@ -1,5 +1,6 @@
 /** The mirror commands, the HTTP API and the doctor's findings, against two simulated clusters. */
 import { expect, it, vi } from 'vitest';
+import type { AskAdmin } from '../../src/cli/admin-servers.ts';
 import {
   deleteMirror,
   listMirrors,
@@ -13,7 +14,7 @@ import { trimTopic } from '../../src/cli/commands/topic-trim.ts';
 import { EXIT } from '../../src/cli/exit-code.ts';
 import { ImportAdmin } from '../../src/client/index.ts';
 import { cannedContext } from '../cli/canned-context.ts';
-import { serveApi } from '../rigs/http-api-rig.ts';
+import { askApi, serveApi } from '../rigs/http-api-rig.ts';
 import { MirrorRig } from './mirror-rig.ts';
 
 async function start(): Promise<MirrorRig> {
@@ -23,7 +24,7 @@ async function start(): Promise<MirrorRig> {
   return rig;
 }
 
-function commands({ target: { cluster, client } }: MirrorRig, format: 'table' | 'json' = 'table') {
+function commands({ target: { cluster, client } }: MirrorRig, format: 'table' | 'json' = 'table', api?: AskAdmin) {
   return async (command, ...args): Promise<{ exitCode: number; text: string }> => {
     const { context, output } = cannedContext({
       format,
@@ -31,6 +32,7 @@ function commands({ target: { cluster, client } }: MirrorRig, format: 'table' | 
       ports: client.ports,
       bootstrap: cluster.bootstrap(),
       timeoutMs: 10_000,
+      ...(api && { api, adminAddresses: ['node1:9644'] }),
     });
     const exitCode = await cluster.wait(command(context, ...args).finally(() => context.access.close()));
     return { exitCode: exitCode ?? 0, text: output() };
@@ -73,13 +75,39 @@ it('creates, pauses, promotes and deletes a mirror from the command line', async
   expect(await rig.target.read('t')).toEqual(['0:a', '1:b', '2:c', '3:d']);
 });
 
-it('warns that a deleted topic is copied again', async () => {
+it('refuses to delete a copy that would return at once, and warns of one that returns later', async () => {
   const rig = await start();
+  for (const topic of ['failed', 'excluded']) await rig.source.topic(topic);
   await rig.create();
   await rig.caughtUp();
-  const note = vi.fn();
-  await commands(rig)((context) => deleteTopic({ ...context, note }, 't'));
-  expect(note.mock.calls.slice(0, 1)).toEqual([[expect.stringContaining('mirror m copies t again')]]);
+  const [api, run] = [serveApi(rig.target.cluster), commands(rig)];
+  const notesOf = async (topic: string): Promise<unknown> => {
+    const note = vi.fn();
+    await commands(rig, 'table', askApi(api))((context) => deleteTopic({ ...context, note }, topic));
+    return note.mock.calls;
+  };
+  const refusal = { status: 409, error: expect.stringContaining('mirror m copies t again at once') };
+  expect(await api.send('DELETE /topics/t')).toMatchObject(refusal);
+  expect(await api.send('POST /preview/topics/t/delete')).toMatchObject(refusal);
+  await expect(notesOf('t')).rejects.toThrow('mirror m copies t again at once');
+  expect(await rig.target.read('t')).toEqual(['0:a', '1:b']);
+
+  await run(setMirror, 'update', 'm', {
+    from: rig.source.cluster.bootstrap().join(),
+    topics: '.*',
+    exclude: 'excluded',
+  });
+  expect(await notesOf('excluded')).toEqual([]);
+  await serveApi(rig.source.cluster).ok('DELETE /topics/failed');
+  await rig.failure('failed');
+  expect((await api.ok('DELETE /topics/failed')).warning).toBe('mirror m copies failed again if the source has it');
+  await run(switchMirror, 'pause', 'm');
+  expect(await notesOf('t')).toEqual([[expect.stringContaining('mirror m copies t again when it is resumed')]]);
+
+  await run(switchMirror, 'resume', 'm');
+  await rig.run(20_000);
+  expect((await api.ok('GET /topics')).topics.map(({ topic }) => topic)).toEqual(['t']);
+  expect(await rig.target.read('t')).toEqual(['0:a', '1:b']);
 });
 
 it.each([

@@ -77,6 +77,11 @@ it('says how to go on when the source is compacted, which a tiered copy cannot b
     await rig.cluster.run(35_000);
     expect(JSON.stringify((await mirror.status()).failedTopics)).toMatch(/copy is tiered.*ignore.*enable=false/);
     const changes = Object.entries(untiered).map(([key, value]) => ({ key, value }));
-    await target.wait(new AdminClient(target.client('operator')).alterConfigs({ kind: 'topic', name: 't' }, changes));
+    const admin = new AdminClient(target.client('operator'));
+    await target.wait(admin.alterConfigs({ kind: 'topic', name: 't' }, changes));
     await rig.until('compacted', () => copy().settings.log.compact, 70_000);
+    const unset = [{ key: 'remote.storage.enable', value: null }];
+    await expect(
+      target.wait(admin.alterConfigs({ kind: 'topic', name: 't' }, unset)),
+    ).rejects.toThrow('on again: set it to false');
   }));

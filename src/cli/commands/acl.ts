@@ -37,8 +37,7 @@ export async function aclAdd(context: CliContext, options: AclOptions): Promise<
     for (const { errorCode, errorMessage } of results) refuseUnlessOk(errorCode, 'add ACLs', errorMessage);
     await showAcls(context, acls, 'added');
   };
-  const denies = acls.some(({ permission }) => permission === 'deny');
-  await (denies ? previewed(context, { path: ['acls'], body: { add: acls } }, add) : add());
+  await previewed(context, { path: ['acls'], body: { add: acls }, dryRun: options.dryRun === true }, add);
 }
 
 export async function aclRemove(context: CliContext, options: AclOptions): Promise<void> {

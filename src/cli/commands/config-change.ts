@@ -105,12 +105,11 @@ export async function changeConfig(
   const resource = await resourceOf(context, scope, name);
   const stored = changes.filter(({ key }) => key !== LOG_LEVEL);
   const alter = (): Promise<void> => context.access.admin.alterConfigs(resource, stored);
-  const path = scope === 'topic' ? ['topics', name, 'configs'] : ['cluster', 'configs'];
+  const path = scope === 'topic' || scope === 'group' ? [`${scope}s`, name, 'configs'] : ['cluster', 'configs'];
+  const query = scope === 'node' ? { node: name } : {};
   const body = Object.fromEntries(stored.map(({ key, value }) => [key, value]));
-  if (stored.length > 0 && (scope === 'topic' || scope === 'cluster'))
-    await previewed(context, { path, body, dryRun }, alter);
-  else if (dryRun) throw new CliError(EXIT.usage, '--dry-run applies to the stored configs of a topic or the cluster');
-  else if (stored.length > 0) await alter();
+  if (stored.length > 0) await previewed(context, { path, query, body, dryRun }, alter);
+  else if (dryRun) throw new CliError(EXIT.usage, `--dry-run does not apply to ${LOG_LEVEL}`);
   if (dryRun) return;
   const lines = stored.map(({ key, value }) => printable(`${key}: ${value ?? 'reset to default'}`));
   if (level !== undefined && resource.kind === 'broker')

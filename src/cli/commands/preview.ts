@@ -1,4 +1,4 @@
-/** Says what a change will delete, fail or stop, as the HTTP API computes it. A preview that fails never holds up the change. */
+/** Says what a change will delete, fail or stop, as the HTTP API computes it. A preview that fails does not hold up the change. */
 import type { Static } from 'typebox';
 import { millis } from '../../../raft/index.ts';
 import { ClientError, importingTopics } from '../../client/index.ts';
@@ -46,6 +46,11 @@ async function fetchPreview(
   }
 }
 
+/** Only the HTTP API refuses what a mirror would undo, so the command must not go on through the Kafka port. */
+function isUndoneByMirror({ cause }: CliError): boolean {
+  return (cause as { readonly mirror?: string } | undefined)?.mirror !== undefined;
+}
+
 function warn(context: CliContext, text: string): void {
   context.note(printable(`flotilla: warning: ${text}`));
 }
@@ -70,6 +75,7 @@ export async function previewed(
     if (preview instanceof CliError) throw preview;
     return showPreview(context, preview);
   }
+  if (preview instanceof CliError && isUndoneByMirror(preview)) throw preview;
   const { effects, unknown } = preview instanceof CliError ? { effects: [], unknown: [preview.message] } : preview;
   for (const { text, indirect } of effects) if (indirect) warn(context, `this ${text}`);
   await change();
@@ -84,6 +90,6 @@ export async function refuseIfMirrored(context: CliContext, group: string, topic
   if (mirrored.length === 0) return;
   const preview = await fetchPreview(context, { path: ['groups', group, 'offsets'], body: { topics: mirrored } });
   if (!(preview instanceof CliError)) return preview.unknown.forEach((text) => warn(context, `not known: ${text}`));
-  if ((preview.cause as { readonly mirror?: string } | undefined)?.mirror !== undefined) throw preview;
+  if (isUndoneByMirror(preview)) throw preview;
   warn(context, `not known: whether a mirror undoes this: ${preview.message}`);
 }

@@ -360,8 +360,13 @@ export async function subscribeGroup(context: CliContext, name: string, options:
   const filters = policyConfigs({ ...(tag !== undefined && { tags: tag }), ...(where !== undefined && { where }) });
   const changes = configChanges(options, filters);
   const source = await requireSource(context, name, options);
-  await new QueueAdmin(context.access.kafka).subscribe(source, from, changes);
-  await showChange(context, source, { subscribed: true }, 'subscribed to');
+  const subscribe = async (): Promise<void> => {
+    await new QueueAdmin(context.access.kafka).subscribe(source, from, changes);
+    await showChange(context, source, { subscribed: true }, 'subscribed to');
+  };
+  // The group may have subscribed already, and then the configs apply to the messages that it holds.
+  const request = { path: ['queues', name, 'subscription-configs'], query: { group: source.group }, body: changes };
+  await (Object.keys(changes).length === 0 ? subscribe() : previewed(context, request, subscribe));
 }
 
 export async function purgeQueue(

@@ -277,14 +277,8 @@ export async function describeTopic(context: CliContext, name: string): Promise<
 
 export async function deleteTopic(context: CliContext, name: string, { dryRun = false }: DryRun = {}): Promise<void> {
   await context.access.requireTopic(name);
-  const owner = (await importingTopics(context.access.kafka)).find(({ topic }) => topic === name)?.owner;
   await previewed(context, { path: ['topics', name, 'delete'], dryRun }, async () => {
     await context.access.admin.deleteTopic(name);
-    if (owner?.kind === 'mirror')
-      context.note(
-        `flotilla: warning: mirror ${owner.name} copies ${name} again while the source has it; ` +
-          'exclude it with `flotilla mirror update`',
-      );
     await show(context, { value: { topic: name, deleted: true }, table: () => `deleted topic ${name}` });
   });
 }
@@ -312,7 +306,8 @@ export async function alterTopic(context: CliContext, name: string, options: Alt
   await context.access.requireTopic(name);
   const body = Object.fromEntries(changes.map(({ key, value }) => [key, value]));
   const alter = (): Promise<void> => applyAlteration(context, name, changes, options);
-  await (changes.length === 0 ? alter() : previewed(context, { path: ['topics', name, 'configs'], body }, alter));
+  const request = { path: ['topics', name, 'configs'], body, dryRun: options.dryRun === true };
+  await (changes.length === 0 ? alter() : previewed(context, request, alter));
 }
 
 async function applyAlteration(

@@ -23,6 +23,7 @@ import {
   isMirroredConfig,
   listOf,
   PREFERRED_RACKS,
+  REMOTE_STORAGE,
   isTransient,
   TRANSIENT,
   tidyConfigValue,
@@ -184,6 +185,9 @@ function refuseMirrored(image: MetadataImage, scope: ConfigScope, records: reado
   const owner = scope.kind === 'topic' ? image.topicsById.get(scope.topicId)?.importing : undefined;
   const mirror = owner?.kind === 'mirror' ? image.mirrors.get(owner.name) : undefined;
   if (mirror === undefined) return null;
+  const unsetsTiering = records.some((each) => each.kind === 'config-removed' && each.key === REMOTE_STORAGE);
+  if (unsetsTiering && !mirror.settings.ignoreConfigs.includes(REMOTE_STORAGE))
+    return refusal('invalid-config', `mirror ${mirror.name} may turn ${REMOTE_STORAGE} on again: set it to false`);
   const [key] = records.flatMap((each) =>
     'key' in each && isMirroredConfig(mirror.settings, each.key) ? [each.key] : [],
   );

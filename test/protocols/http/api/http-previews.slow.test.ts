@@ -1,8 +1,10 @@
 /** A preview says what its change then does: in the HTTP API, and in the CLI that shares it. */
 import { expect, it } from 'vitest';
+import { aclAdd } from '../../../../src/cli/commands/acl.ts';
 import { changeConfig } from '../../../../src/cli/commands/config-change.ts';
 import { seekGroup } from '../../../../src/cli/commands/group-offsets.ts';
-import { deleteQueue, purgeQueue } from '../../../../src/cli/commands/queue.ts';
+import { deleteQueue, purgeQueue, subscribeGroup } from '../../../../src/cli/commands/queue.ts';
+import { alterTopic } from '../../../../src/cli/commands/topic.ts';
 import { openClient, passwordLogin } from '../../../../src/client/index.ts';
 import { NodeCrypto } from '../../../../src/platform/runtime/index.ts';
 import { cannedContext } from '../../../cli/canned-context.ts';
@@ -27,6 +29,8 @@ function apiOf(cluster, defaults) {
   return { ...api, preview, counts };
 }
 
+let commandCount = 0;
+
 /** Without `api`, no admin server can be reached. */
 async function command(cluster, api, run, ...args) {
   const { context, notes, output } = cannedContext({
@@ -37,7 +41,7 @@ async function command(cluster, api, run, ...args) {
       bootstrap: cluster.bootstrap(),
       timeoutMs: 10_000,
     },
-    ports: cluster.clientPorts(`cli-${run.name}`),
+    ports: cluster.clientPorts(`cli-${(commandCount += 1)}`),
     ...(api && { api: askApi(api) }),
   });
   await cluster.wait(run(context, ...args).finally(() => context.access.close()));
@@ -74,6 +78,8 @@ it('counts the records that a config deletes, and refuses what the change would 
       dryRun: true,
     });
     expect(dryRun.text).toMatch(/up to 100 offsets[^]*nothing was changed/);
+    const altered = await command(cluster, api, alterTopic, 't', { config: ['retention.ms=30s'], dryRun: true });
+    expect(altered.text).toBe(dryRun.text);
     await cluster.run(5000);
     expect((await ok('GET /topics/t')).records).toBe(107);
     await ok('PATCH /topics/t/configs', { 'cleanup.policy': '', 'retention.ms': '30s' });
@@ -87,6 +93,72 @@ it('counts the records that a config deletes, and refuses what the change would 
       effects: [],
       unknown: [expect.stringContaining('the records of single')],
     });
+  }));
+
+it("counts what a node's own retention deletes, in the partitions that it holds", () =>
+  withClient({ nodes: 3 }, async ({ cluster }) => {
+    const api = apiOf(cluster);
+    const { ok, send, preview } = api;
+    await ok('POST /topics', { name: 't', partitions: 3, replicationFactor: 1 });
+    for (const partition of [0, 1, 2])
+      await ok('POST /topics/t/records', {
+        records: values(10 ** partition).records.map((each) => ({ ...each, partition })),
+      });
+    await cluster.run(60_000);
+    const node = (await ok('GET /topics/t/partitions')).partitions[1].leader;
+    const path = `cluster/configs?node=${node}`;
+    expect(await preview(path, { 'log.retention.bytes': '0' })).toEqual([expect.stringContaining('about 10 offsets')]);
+    expect(await preview(path, { 'log.cleanup.policy': 'compact' })).toEqual([
+      expect.stringContaining('among 10 offsets'),
+    ]);
+    expect((await send(`POST /preview/${path}`, { 'min.insync.replicas': '1' })).status).toBe(400);
+    expect((await send('POST /preview/cluster/configs?node=9', { 'log.retention.ms': '1' })).status).toBe(404);
+
+    const set = (value) =>
+      command(cluster, api, changeConfig, 'set', 'node', [String(node), `log.retention.ms=${value}`]);
+    await set('30d');
+    const others = await preview('cluster/configs', { 'log.retention.ms': '30s' });
+    expect(others).toEqual([expect.stringContaining('up to 101 offsets of t')]);
+    expect((await set('30s')).notes).toEqual([expect.stringContaining('up to 10 offsets of t')]);
+    await cluster.run(310_000);
+    expect((await ok('GET /topics/t')).records).toBe(101);
+  }));
+
+it("counts what a group's configs do to its subscriptions, unless they have their own", () =>
+  withClient({}, async ({ cluster }) => {
+    const api = apiOf(cluster);
+    const { ok, send, preview, counts } = api;
+    for (const [name, configs] of Object.entries({ news: {}, own: { 'queue.ttl.ms': '1h' } })) {
+      await ok('POST /queues', { name, configs: { 'queue.mode': 'subscriptions' } });
+      await ok(`POST /queues/${name}/subscriptions`, { group: 'a', configs });
+      await ok(`POST /queues/${name}/messages`, values(3));
+    }
+    const configs = { 'queue.ttl.ms': '1s' };
+    const expires = [expect.stringContaining('dead-letters up to 3 messages of news for a')];
+    expect(await preview('groups/a/configs', configs)).toEqual(expires);
+    expect(await preview('groups/other/configs', configs)).toEqual([]);
+    expect(await preview('definitions', { version: 1, groups: [{ name: 'a', configs }] })).toEqual(expires);
+    expect((await send('POST /preview/groups/a/configs', { 'queue.ttl.ms': '-7' })).status).toBe(400);
+    expect((await command(cluster, api, changeConfig, 'set', 'group', ['a', 'queue.ttl.ms=1s'])).notes).toEqual(
+      expires,
+    );
+    await cluster.run(10_000);
+    expect([(await counts('news')).ready, (await counts('own')).ready]).toEqual([0, 3]);
+    expect((await command(cluster, api, subscribeGroup, 'own', { group: 'a', tag: ['x'] })).notes).toEqual([
+      expect.stringContaining('discards up to 3 messages of own for a'),
+    ]);
+  }));
+
+it('says that the first ACL of a topic closes it to all others', () =>
+  withClient({ settings: ['authorizer=true', 'allow.everyone.if.no.acl.found=true'] }, async ({ cluster }) => {
+    const api = apiOf(cluster);
+    const add = (principal, dryRun = false) =>
+      command(cluster, api, aclAdd, { principal: [principal], operation: ['read', 'write'], topic: ['t'], dryRun });
+    const closes = 'this stops all users without an ACL from using topic t, which was open to everyone';
+    expect((await add('ann', true)).text).toContain(closes);
+    expect((await api.ok('GET /acls')).total).toBe(0);
+    expect((await add('ann')).notes).toEqual([`flotilla: warning: ${closes}`]);
+    expect((await add('bob')).notes).toEqual([]);
   }));
 
 it('counts the records that are only in the store', () =>

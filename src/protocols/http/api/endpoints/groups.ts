@@ -19,7 +19,7 @@ import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint, matchRank, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { groupInstance } from '../instances.ts';
-import { refuseMirroredGroup } from '../mirrored-groups.ts';
+import { refuseMirroredGroup } from '../mirrored-changes.ts';
 import { caveatIf, caveats } from '../outcomes.ts';
 import type { Caveat } from '../outcomes.ts';
 import { namesOf } from '../queue-calls.ts';

@@ -1,9 +1,15 @@
 /** Endpoints that say what a change would delete, fail or stop. Each needs the permission of its change, and changes nothing. */
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
+import { nodeId } from '../../../../../raft/index.ts';
 import { AdminClient, GroupAdmin, messageId } from '../../../../client/index.ts';
 import type { ResourceName } from '../../../../client/index.ts';
-import { invalidClusterConfig, invalidTopicConfig, queueMode } from '../../../../cluster/metadata/index.ts';
+import {
+  invalidClusterConfig,
+  invalidGroupConfig,
+  invalidTopicConfig,
+  queueMode,
+} from '../../../../cluster/metadata/index.ts';
 import { DEFAULT_VHOST } from '../../../../cluster/metadata/routing/index.ts';
 import { isFinishedState, PURGED_STATES } from '../../../../message/index.ts';
 import type { OperationName } from '../../../../queue/operations/index.ts';
@@ -12,11 +18,12 @@ import { onCluster, onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { refuseMirroredGroup } from '../mirrored-groups.ts';
+import { refuseMirroredDeletion, refuseMirroredGroup } from '../mirrored-changes.ts';
 import { mayOperate } from '../permissions.ts';
 import {
   changesOf,
-  clusterConfigEffects,
+  brokerConfigEffects,
+  groupConfigEffects,
   policyEffects,
   subscriptionConfigEffects,
   topicConfigEffects,
@@ -25,7 +32,7 @@ import type { Changes, PolicyChange } from '../previews/configs.ts';
 import { deletionEffects, erasureEffects, finishedEffects, purgeEffects, unfinishedOf } from '../previews/deletions.ts';
 import { counted, Effects } from '../previews/effects.ts';
 import { relativesOfJob } from '../previews/relatives.ts';
-import { aclEffects, userEffects } from '../previews/schedules.ts';
+import { aclEffects, userEffects } from '../previews/access.ts';
 import { queuesOf, requireQueue } from '../queue-calls.ts';
 import { argumentsOf } from '../routing-calls.ts';
 import * as schemas from '../schemas/index.ts';
@@ -103,7 +110,15 @@ function importEffects(effects: Effects, file: Static<typeof schemas.Definitions
     ofCluster.size > 0 &&
       effects.call.allows('alter-configs', 'cluster', CLUSTER_RESOURCE) &&
       firstInvalid(ofCluster, invalidClusterConfig) === undefined &&
-      clusterConfigEffects(effects, ofCluster),
+      brokerConfigEffects(effects, null, ofCluster),
+    effects.each('group', file.groups ?? [], async ({ name, configs }) => {
+      const changes = changesOf(configs);
+      if (
+        effects.call.allows('alter-configs', 'group', name) &&
+        firstInvalid(changes, invalidGroupConfig) === undefined
+      )
+        await groupConfigEffects(effects, name, changes);
+    }),
     effects.call.allows('alter', 'cluster', CLUSTER_RESOURCE) &&
       Promise.all([
         effects.part('the effects of the policies', null, () => policyEffects(effects, policies)),
@@ -118,7 +133,13 @@ const OF_TOPICS = [
     path: '/preview/topics/:topic/delete',
     summary: 'Preview the deletion of a topic or queue',
     requires: onTopic('delete'),
-    handle: (call) => Effects.of(call, (effects) => deletionEffects(effects, [topicOf(call)])),
+    handle: (call) =>
+      Effects.of(call, async (effects) => {
+        const topic = topicOf(call);
+        const warning = await refuseMirroredDeletion(call, topic);
+        if (warning !== null) effects.indirect('warning', topic.name, null, `does not last: ${warning}`);
+        await deletionEffects(effects, [topic]);
+      }),
   }),
   endpoint({
     ...PREVIEW,
@@ -136,14 +157,18 @@ const OF_TOPICS = [
   endpoint({
     ...PREVIEW,
     path: '/preview/cluster/configs',
-    summary: "Preview a change of the cluster's configs, which are the defaults of all topics",
+    summary: 'Preview a change of the configs of the cluster or one node, which are the defaults of topics',
     requires: onCluster('alter-configs'),
+    query: input({
+      node: Type.Optional(Type.Integer({ minimum: 0, maximum: 2 ** 31 - 1, description: 'Default: the cluster.' })),
+    }),
     body: ConfigChanges,
     handle: (call) =>
       Effects.of(call, async (effects) => {
-        const changes = changesOf(call.body);
-        await validate(effects, { kind: 'broker', node: null }, changes);
-        await clusterConfigEffects(effects, changes);
+        const [node, changes] = [call.query.node === undefined ? null : nodeId(call.query.node), changesOf(call.body)];
+        if (node !== null && !call.node.image().brokers.has(node)) throw new ApiError(404, `there is no node ${node}`);
+        await validate(effects, { kind: 'broker', node }, changes);
+        await brokerConfigEffects(effects, node, changes);
       }),
   }),
 ];
@@ -234,6 +259,19 @@ const OF_QUEUES = [
 ];
 
 const OF_GROUPS = [
+  endpoint({
+    ...PREVIEW,
+    path: '/preview/groups/:group/configs',
+    summary: "Preview a change of a group's configs, which are the defaults of its subscriptions",
+    requires: onGroup('alter-configs'),
+    body: ConfigChanges,
+    handle: (call) =>
+      Effects.of(call, async (effects) => {
+        const [name, changes] = [call.param('group'), changesOf(call.body)];
+        await validate(effects, { kind: 'group', name }, changes);
+        await groupConfigEffects(effects, name, changes);
+      }),
+  }),
   endpoint({
     ...PREVIEW,
     path: '/preview/groups/:group/delete',

@@ -6,12 +6,18 @@ import type { Steps } from '../../../../../storage/index.ts';
 import { AdminClient } from '../../../../client/index.ts';
 import { assessHealth, HEALTH_STATES } from '../../../../cluster/health/index.ts';
 import type { PartitionFacts } from '../../../../cluster/health/index.ts';
-import { alteredConfigs, queueMode, topicReplicationFactor } from '../../../../cluster/metadata/index.ts';
+import {
+  alteredConfigs,
+  isMirroredConfig,
+  queueMode,
+  topicReplicationFactor,
+} from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { byQueueName, configValue, matchesQueue, queueNames } from '../../../../operations/index.ts';
 import { liveLeader, partitionFacts, stalenessOf } from '../../health-facts.ts';
 import { onTopic } from '../../route.ts';
 import { gather, silentNodes } from '../gather.ts';
+import { refuseMirroredDeletion } from '../mirrored-changes.ts';
 import type { SilentNode } from '../gather.ts';
 import { REPORTS } from '../../peer-methods.ts';
 import { ApiError } from '../api-error.ts';
@@ -297,12 +303,11 @@ const remove = endpoint({
   requires: onTopic('delete'),
   returns: Type.Object({ ...Done.properties, warning: Warning }),
   async handle(call) {
-    const { name, id, importing } = topicOf(call);
-    await new AdminClient(call.kafka()).deleteTopic(name);
-    await untilTopic(call, name, (topic) => topic?.id !== id);
-    if (importing?.kind !== 'mirror') return { ok: true } as const;
-    const warning = `mirror ${importing.name} copies ${name} again while the source has it, unless the mirror excludes it`;
-    return { ok: true, warning } as const;
+    const deleted = topicOf(call);
+    const warning = await refuseMirroredDeletion(call, deleted);
+    await new AdminClient(call.kafka()).deleteTopic(deleted.name);
+    await untilTopic(call, deleted.name, (topic) => topic?.id !== deleted.id);
+    return { ok: true, ...(warning !== null && { warning }) } as const;
   },
 });
 
@@ -328,12 +333,16 @@ const configs = endpoint({
   summary: 'Configs of a topic, with their sources',
   requires: onTopic('describe-configs'),
   returns: schemas.TopicConfigs,
-  handle: async (call) => ({
-    configs: await new AdminClient(call.kafka()).describeConfigs(
-      { kind: 'topic', name: topicOf(call).name },
+  async handle(call) {
+    const { name, importing } = topicOf(call);
+    const mirror = importing?.kind === 'mirror' ? call.node.image().mirrors.get(importing.name) : undefined;
+    const all = await new AdminClient(call.kafka()).describeConfigs(
+      { kind: 'topic', name },
       { documentation: true, layers: true },
-    ),
-  }),
+    );
+    const isMirrored = (key: string): boolean => mirror !== undefined && isMirroredConfig(mirror.settings, key);
+    return { configs: all.map((each) => (isMirrored(each.key) ? { ...each, readOnly: true } : each)) };
+  },
 });
 
 const configure = endpoint({

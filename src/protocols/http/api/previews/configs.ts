@@ -1,6 +1,7 @@
 /** Works out the configs that a change would put in force, for each topic that it reaches, and previews the difference. */
+import type { NodeId } from '../../../../../raft/index.ts';
 import { alteredConfigs, remergedConfigs, subscriptionsOf } from '../../../../cluster/metadata/index.ts';
-import type { Topic } from '../../../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import {
   applyRouting,
   invalidChange,
@@ -24,9 +25,9 @@ export function changesOf(configs: Readonly<Record<string, string | null>> = {})
   return new Map(Object.entries(configs).map(([key, text]) => [key, text === null ? null : configValue(key, text)]));
 }
 
-function changed(configs: ReadonlyMap<string, string>, changes: Changes): ReadonlyMap<string, string> {
+function changed(configs: ReadonlyMap<string, string> | undefined, changes: Changes): ReadonlyMap<string, string> {
   return new Map(
-    [...new Map([...configs, ...changes])].filter((entry): entry is [string, string] => entry[1] !== null),
+    [...new Map([...(configs ?? []), ...changes])].filter((entry): entry is [string, string] => entry[1] !== null),
   );
 }
 
@@ -57,14 +58,31 @@ export async function subscriptionConfigEffects(
   await compare(effects, topic, { topic: { ...topic, subscriptions } });
 }
 
-export function clusterConfigEffects(effects: Effects, changes: Changes): Promise<void> {
-  const current = effects.call.node.image();
-  const image = { ...current, clusterConfigs: changed(current.clusterConfigs, changes) };
-  const topics = [...current.topicsByName.values()].filter(({ internal }) => !internal);
+function compareAll(effects: Effects, topics: readonly Topic[], image: MetadataImage): Promise<void> {
   return effects.each('topic', topics, async (topic) => {
     await effects.call.view.budget.nextSlice();
     await compare(effects, topic, { image });
   });
+}
+
+/** @param node null for the whole cluster */
+export function brokerConfigEffects(effects: Effects, node: NodeId | null, changes: Changes): Promise<void> {
+  const image = effects.call.node.image();
+  const { clusterConfigs, brokerConfigs, topicsByName } = image;
+  const after =
+    node === null
+      ? { clusterConfigs: changed(clusterConfigs, changes) }
+      : { brokerConfigs: new Map(brokerConfigs).set(node, changed(brokerConfigs.get(node), changes)) };
+  const topics = [...topicsByName.values()].filter(({ internal }) => !internal);
+  return compareAll(effects, topics, { ...image, ...after });
+}
+
+export function groupConfigEffects(effects: Effects, group: string, changes: Changes): Promise<void> {
+  const image = effects.call.node.image();
+  const topics = [...image.topicsByName.values()].filter((topic) => subscriptionsOf(topic).byGroup.has(group));
+  if (topics.length === 0) return Promise.resolve();
+  const groupConfigs = new Map(image.groupConfigs).set(group, changed(image.groupConfigs.get(group), changes));
+  return compareAll(effects, topics, { ...image, groupConfigs });
 }
 
 export function policyEffects(effects: Effects, changes: readonly PolicyChange[]): Promise<void> {

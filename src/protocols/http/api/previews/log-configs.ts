@@ -1,4 +1,5 @@
 /** What new configs do to the log of a topic: retention, compaction, tiering and the rules for writes. */
+import type { NodeId } from '../../../../../raft/index.ts';
 import { partitionTier, queueMode, setTopicConfig } from '../../../../cluster/metadata/index.ts';
 import { topicConfigFlag, topicConfigList, topicReplicationFactor } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
@@ -17,13 +18,33 @@ export interface Configured {
   readonly topic: Topic;
 }
 
+/** The partitions in which a change deletes more than before, and the lowest limit that one of their replicas then has. */
+interface Tightened {
+  readonly topic: Topic;
+  readonly limit: number;
+}
+
+/** A node's own configs apply to its replicas, any of which may come to lead. Null if no limit gets lower. */
+function tightened(
+  before: Configured,
+  after: Configured,
+  limitOf: (of: Configured, node: NodeId) => number,
+): Tightened | null {
+  const nodes = [...new Set(after.topic.partitions.flatMap(({ replicas }) => replicas))].filter(
+    (node) => limitOf(after, node) < limitOf(before, node),
+  );
+  if (nodes.length === 0) return null;
+  const partitions = after.topic.partitions.filter(({ replicas }) => replicas.some((node) => nodes.includes(node)));
+  return { topic: { ...after.topic, partitions }, limit: Math.min(...nodes.map((node) => limitOf(after, node))) };
+}
+
 /** Infinity if nothing is deleted. */
-function retention({ call }: Effects, { image, topic }: Configured, unit: 'ms' | 'bytes'): number {
-  if (queueMode(topic) === 'queue' || !topicConfigList(image, topic, 'cleanup.policy').includes('delete'))
+function retention({ call }: Effects, { image, topic }: Configured, node: NodeId, unit: 'ms' | 'bytes'): number {
+  if (queueMode(topic) === 'queue' || !topicConfigList(image, topic, 'cleanup.policy', node).includes('delete'))
     return Infinity;
   const { retentionMs, retentionBytes } = call.node.options.config.topics;
   const fallback = retentionInForce(image, `log.retention.${unit}`, unit === 'ms' ? retentionMs : retentionBytes);
-  const value = Number(setTopicConfig(image, topic, `retention.${unit}`) ?? fallback);
+  const value = Number(setTopicConfig(image, topic, `retention.${unit}`, node) ?? fallback);
   return value < 0 ? Infinity : value;
 }
 
@@ -31,7 +52,7 @@ function placeOf(effects: Effects, topic: Topic): string {
   return `${effects.label(topic.name)}${queueMode(topic) === null ? '' : ', finished or not'}`;
 }
 
-async function byAge(effects: Effects, topic: Topic, retentionMs: number): Promise<void> {
+async function byAge(effects: Effects, { topic, limit: retentionMs }: Tightened): Promise<void> {
   const time = Math.max(0, Math.floor(effects.call.node.options.ports.clock.wallNow()) - retentionMs);
   const [old, all] = await Promise.all([
     offsetsBefore(effects, topic, { time }),
@@ -48,20 +69,20 @@ async function byAge(effects: Effects, topic: Topic, retentionMs: number): Promi
   }
 }
 
-async function bySize(effects: Effects, topic: Topic, retentionBytes: number): Promise<void> {
+async function bySize(effects: Effects, { topic, limit: retentionBytes }: Tightened): Promise<void> {
   const { node } = effects.call;
   const wanted = { topic: topic.name, partitions: topic.partitions.map(({ index }) => index) };
   const [{ reports }, offsets] = await Promise.all([
     gather(node, REPORTS.replicas, wanted),
     offsetsBefore(effects, topic, 'latest'),
   ]);
-  const shares = topic.partitions.map(({ index, leader }) => {
+  const shares = topic.partitions.map(({ index, leader }, at) => {
     const report = reports.get(leader ?? -1)?.find(({ partition }) => partition === index);
     if (report === undefined) throw new ApiError(503, `the leader of partition ${index} did not respond`);
     const stored = partitionTier(node.image(), topic.id, index)?.bytes ?? 0;
     const bytes = stored === 0 ? report.log.bytes : stored + (report.upload?.lag.bytes ?? 0);
     const excess = Math.max(0, bytes - retentionBytes);
-    return { excess, count: excess === 0 ? 0 : Math.ceil(((offsets[index] ?? 0) * excess) / bytes) };
+    return { excess, count: excess === 0 ? 0 : Math.ceil(((offsets[at] ?? 0) * excess) / bytes) };
   });
   const [excess, count] = [sum(shares.map((each) => each.excess)), sum(shares.map((each) => each.count))];
   if (count === 0) return;
@@ -113,15 +134,17 @@ export async function logEffects(effects: Effects, before: Configured, after: Co
   const { topic } = after;
   const part = (work: () => Promise<void>): Promise<void> =>
     effects.part(`the records of ${effects.label(topic.name)} that this deletes`, topic.name, work);
-  const compacts = (of: Configured): boolean =>
-    topicConfigList(of.image, of.topic, 'cleanup.policy').includes('compact');
-  const [ms, bytes] = [retention(effects, after, 'ms'), retention(effects, after, 'bytes')];
+  const ms = tightened(before, after, (of, node) => retention(effects, of, node, 'ms'));
+  const bytes = tightened(before, after, (of, node) => retention(effects, of, node, 'bytes'));
+  const recordsPerKey = tightened(before, after, (of, node) =>
+    topicConfigList(of.image, of.topic, 'cleanup.policy', node).includes('compact') ? 1 : Infinity,
+  );
   const isUntiered = topic.tier !== undefined && !topicConfigFlag(after.image, topic, 'remote.storage.enable');
   noteWrites(effects, before, after);
   await Promise.all([
-    ms < retention(effects, before, 'ms') && part(() => byAge(effects, topic, ms)),
-    bytes < retention(effects, before, 'bytes') && part(() => bySize(effects, topic, bytes)),
-    compacts(after) && !compacts(before) && part(() => byCompaction(effects, topic)),
+    ms && part(() => byAge(effects, ms)),
+    bytes && part(() => bySize(effects, bytes)),
+    recordsPerKey && part(() => byCompaction(effects, recordsPerKey.topic)),
     isUntiered && part(() => byUntiering(effects, topic)),
   ]);
 }
