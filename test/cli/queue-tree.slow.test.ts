@@ -52,6 +52,11 @@ it('shows each level with its counts, and names a buried child with its parent',
   });
   expect((await run(parents.list())).jobs).toMatchObject([{ state: 'waiting', dueAt: expect.any(Number) }]);
 
-  const wide = await startWait(run, parents, work, Array.from({ length: 14 }, (_, at) => at));
+  const wide = await startWait(
+    run,
+    parents,
+    work,
+    Array.from({ length: 14 }, (_, at) => at),
+  );
   expect(await printed(showTree, wide.id)).toContain('and 4 more that have failed or are unfinished');
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { configOf, configText } from '../../src/console/state/config-values.ts';
 import { exactDuration, time } from '../../src/console/state/format.ts';
-import { positionOf, timeOf } from '../../src/console/state/input.ts';
+import { numberOf, positionOf, timeOf } from '../../src/console/state/input.ts';
 import { isoTime } from '../../src/message/iso-time.ts';
 import { durationOrNull } from '../../src/platform/units/index.ts';
 
@@ -41,6 +41,8 @@ it('writes a duration exactly', () => {
 
 it('reads numbers and configs as they are shown, and no duration without a unit', () => {
   expect(['1,000', '12,345,678', '0,1', '1,00'].map(positionOf)).toEqual(['1000', '12345678', '0,1', '1,00']);
+  expect(['1,024', '-3', ' '].map(numberOf)).toEqual([1024, -3, undefined]);
+  expect(() => numberOf('1,00')).toThrow('not a whole number');
   for (const [key, value, read] of [
     ['retention.ms', '604800000', '7d'],
     ['retention.ms', '-1', '-1'],

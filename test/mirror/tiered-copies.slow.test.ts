@@ -81,7 +81,7 @@ it('says how to go on when the source is compacted, which a tiered copy cannot b
     await target.wait(admin.alterConfigs({ kind: 'topic', name: 't' }, changes));
     await rig.until('compacted', () => copy().settings.log.compact, 70_000);
     const unset = [{ key: 'remote.storage.enable', value: null }];
-    await expect(
-      target.wait(admin.alterConfigs({ kind: 'topic', name: 't' }, unset)),
-    ).rejects.toThrow('on again: set it to false');
+    await expect(target.wait(admin.alterConfigs({ kind: 'topic', name: 't' }, unset))).rejects.toThrow(
+      'on again: set it to false',
+    );
   }));

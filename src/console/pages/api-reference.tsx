@@ -38,7 +38,9 @@ function typeText({ type = 'any', anyOf, items, properties, required, const: con
       field.description,
       field.default === undefined ? undefined : `Default: ${JSON.stringify(field.default)}`,
     ].filter(Boolean);
-    return `${indent}  ${name}${required?.includes(name) === true ? '' : '?'}: ${typeText(field, `${indent}  `)}${notes.length > 0 ? `  // ${notes.join(' ')}` : ''}\n`;
+    const mark = required?.includes(name) === true ? '' : '?';
+    const comment = notes.length > 0 ? `  // ${notes.join(' ')}` : '';
+    return `${indent}  ${name}${mark}: ${typeText(field, `${indent}  `)}${comment}\n`;
   });
   return `{\n${lines.join('')}${indent}}`;
 }

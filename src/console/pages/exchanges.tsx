@@ -184,7 +184,10 @@ const COLUMNS: { readonly [Tab in keyof Rows]: readonly Column<Rows[Tab]>[] } = 
           <Delete
             of={{ instance }}
             what={`virtual host ${name}`}
-            warning={`This deletes ${counted(queues, 'queue')}, ${counted(exchanges, 'exchange')} and ${counted(bindings, 'binding')} for good, with the permissions on it.`}
+            warning={
+              `This deletes ${counted(queues, 'queue')}, ${counted(exchanges, 'exchange')} and ` +
+              `${counted(bindings, 'binding')} for good, with the permissions on it.`
+            }
             effects={{ path: ['vhosts', name, 'delete'] }}
             run={remove('vhosts', name)}
           />

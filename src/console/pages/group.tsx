@@ -253,7 +253,10 @@ function Rebalances({ group }: { group: string }): VNode {
   const momentOf = ({ time, generation, durationMs, members, causes }: Api<'Rebalances'>['rebalances'][number]) => ({
     time,
     tone: durationMs === null ? ('warn' as const) : ('info' as const),
-    text: `Generation ${generation}: ${durationMs === null ? 'unfinished' : `${counted(members ?? 0, 'member')} after ${duration(durationMs)}`}`,
+    text:
+      durationMs === null
+        ? `Generation ${generation}: unfinished`
+        : `Generation ${generation}: ${counted(members ?? 0, 'member')} after ${duration(durationMs)}`,
     cause: [...new Set(causes.map(({ reason }) => reason))].join(', '),
     note: causes.map(({ explanation, member }) => `${explanation} ${member ?? ''}`).join('\n'),
   });

@@ -9,6 +9,7 @@ import { Subject } from '../parts/subject.tsx';
 import { PAGE_ROWS, useOffset } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
+import { whole } from '../state/figure.ts';
 import { clipped, count, time, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
@@ -16,6 +17,7 @@ import { Cancel, Kick, Remove, Retry } from './job-actions.tsx';
 import { Children } from './job-relatives.tsx';
 import { AttemptErrors, Reported, StateBadge } from './queue-job.tsx';
 import { JobTrace } from './queue-trace.tsx';
+import { deadLetterCount } from './queues.tsx';
 
 type Job = Api<'Job'>;
 
@@ -28,8 +30,10 @@ interface Shown {
 const FINISHED = ['completed', 'failed', 'removed'];
 const CAUSES: Readonly<Record<string, string>> = { deleted: 'cancelled', acked: 'acknowledged' };
 
-function Actions({ place, job, relatives }: Shown): VNode {
-  const { state, hasDeadLetter } = job;
+function Actions({ place, job, relatives, queueHasLetters }: Shown & { queueHasLetters: boolean }): VNode {
+  const { state } = job;
+  // While the queue's history has its message, the node does not look for its dead letter.
+  const hasDeadLetter = job.hasDeadLetter || (state === 'failed' && job.message !== null && queueHasLetters);
   const target = { ...place, state };
   const isHeldByParent = job.inTree && (relatives === null || relatives.parent !== null);
   // The children are listed with the buried and waiting ones first.
@@ -129,6 +133,7 @@ function PlacedJob({ id, at }: { id: string; at: JobPlace }): VNode {
     job?.inTree === true ? apiUrl(['jobs', topic, 'relatives'], page) : null,
     2000,
   );
+  const queueHasLetters = !queue.data || !counts || whole(deadLetterCount(queue.data, counts)) !== 0;
   const badges = (
     <>
       {job && <StateBadge state={job.state} />}
@@ -148,7 +153,7 @@ function PlacedJob({ id, at }: { id: string; at: JobPlace }): VNode {
       <Heading parent="Queues" title={id} badges={badges}>
         {job && (
           <Subject of={counts}>
-            <Actions place={{ ...at, group }} job={job} relatives={tree.data} />
+            <Actions place={{ ...at, group }} job={job} relatives={tree.data} queueHasLetters={queueHasLetters} />
           </Subject>
         )}
       </Heading>

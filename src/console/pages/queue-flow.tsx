@@ -46,11 +46,15 @@ export function PauseOrResume({ queue, counts }: QueuePartProps): VNode {
       submit={`${label} it`}
       onSubmit={submit}
     >
-      <p>
-        {paused
-          ? 'Consumers get messages again.'
-          : `This stops deliveries to ${counted(counts.consumers, 'consumer')}. Ready now: ${amountText({ of: figure(counts, 'ready') })}. Running jobs finish, and publishing continues. TTLs and the timeouts of waiting parents run on.`}
-      </p>
+      {paused ? (
+        <p>Consumers get messages again.</p>
+      ) : (
+        <p>
+          This stops deliveries to {counted(counts.consumers, 'consumer')}. Ready now:{' '}
+          {amountText({ of: figure(counts, 'ready') })}. Running jobs finish, and publishing continues. TTLs and the
+          timeouts of waiting parents run on.
+        </p>
+      )}
     </Action>
   );
 }

@@ -13,7 +13,7 @@ import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
 import { figure, partOf, whole } from '../state/figure.ts';
 import { bytes, clipped, count, counted, rate, short, visible } from '../state/format.ts';
-import { durationOf } from '../state/input.ts';
+import { durationOf, numberOf } from '../state/input.ts';
 import { useLive } from '../state/live.ts';
 import { queueRates } from '../state/rates.ts';
 import { link, usePlace } from '../state/router.ts';
@@ -36,7 +36,7 @@ function Publish({ queue }: Pick<QueuePartProps, 'queue'>): VNode {
   const publish: Submit = async (fields, send) => {
     const query = {
       key: fields('key'),
-      priority: fields('priority'),
+      priority: numberOf(fields('priority')),
       delay: durationOf('Delay', fields('delay')),
       ttl: durationOf('TTL', fields('ttl')),
     };

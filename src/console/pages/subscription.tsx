@@ -24,6 +24,11 @@ function subscribe(send: Send, topic: string, body: object): Promise<unknown> {
   return send(apiUrl(['queues', topic, 'subscriptions']), { method: 'POST', body });
 }
 
+function previewOf({ topic, group }: Pair, body: object): PreviewRequest {
+  return { path: ['queues', topic, 'subscription-configs'], query: { group }, body };
+}
+
+/** For a group that has subscribed already, it changes the configs. */
 export function Subscribe({ of }: { of: Named }): VNode {
   const save: Submit = async (fields, send) => {
     const group = fields('group');
@@ -39,6 +44,7 @@ export function Subscribe({ of }: { of: Named }): VNode {
       label="Subscribe"
       needs="subscribe"
       on={of}
+      effects={(fields) => previewOf({ topic: of.topic, group: fields('group') }, configsOf(fields('configs')))}
       title={`Subscribe to ${labelOf(of)}`}
       submit="Subscribe"
       onSubmit={save}
@@ -84,17 +90,12 @@ export function SubscriptionConfigs({
     await subscribe(send, topic, { group, configs: changes });
     return `Changed the subscription of ${group}`;
   };
-  const previewOf = (body: object): PreviewRequest => ({
-    path: ['queues', topic, 'subscription-configs'],
-    query: { group },
-    body,
-  });
   const set = (
     <Action
       label="Set"
       needs="configure"
       on={{ topic, group }}
-      effects={(fields) => previewOf(configsOf(fields('configs')))}
+      effects={(fields) => previewOf({ topic, group }, configsOf(fields('configs')))}
       title={`Configs of ${group}`}
       submit="Save"
       onSubmit={(fields, send) => change(send, configsOf(fields('configs')))}
@@ -107,7 +108,7 @@ export function SubscriptionConfigs({
       label="Remove"
       needs="configure"
       on={{ topic, group }}
-      effects={previewOf({ [key]: null })}
+      effects={previewOf({ topic, group }, { [key]: null })}
       title={key}
       submit="Remove"
       onSubmit={(_, send) => change(send, { [key]: null })}

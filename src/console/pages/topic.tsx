@@ -75,8 +75,7 @@ function Produce({ of }: { of: Named }): VNode {
   );
 }
 
-/** @param mirror the name of the mirror that copies it */
-export function DeleteTopic({ of, list, mirror }: { of: Named; list: string; mirror?: string | undefined }): VNode {
+export function DeleteTopic({ of, list }: { of: Named; list: string }): VNode {
   const remove: Submit = async (_, send) => {
     await send(apiUrl(['topics', of.topic]), { method: 'DELETE' });
     go([list]);
@@ -90,17 +89,11 @@ export function DeleteTopic({ of, list, mirror }: { of: Named; list: string; mir
       effects={{ path: ['topics', of.topic, 'delete'] }}
       title={`Delete ${labelOf(of)}`}
       danger
-      submit={mirror === undefined ? 'Delete for good' : 'Delete this copy'}
+      submit="Delete for good"
       typedName={[of.displayName, of.topic]}
       onSubmit={remove}
     >
       <p>It is deleted on every node. That cannot be undone.</p>
-      {mirror !== undefined && (
-        <Notice tone="warn">
-          Mirror <NameLink to="mirrors" name={mirror} /> copies it again while the source has it. To end that, delete
-          the mirror, or exclude the topic with <code>flotilla mirror update</code>.
-        </Notice>
-      )}
     </Action>
   );
 }
@@ -187,11 +180,7 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
       <Heading parent="Topics" title={data?.displayName ?? name} badges={badges}>
         {data?.internal === false && (
           <>
-            <DeleteTopic
-              of={data}
-              list="topics"
-              mirror={data.importing?.kind === 'mirror' ? data.importing.name : undefined}
-            />
+            <DeleteTopic of={data} list="topics" />
             {data.importing === null && <AddPartitions topic={data} />}
             {data.importing === null && <Produce of={data} />}
           </>
@@ -213,6 +202,12 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
             )}
             {tab === 'records' && <TopicRecords topic={topic} />}
             {tab === 'consumers' && <TopicConsumers topic={topic} />}
+            {tab === 'configs' && topic.importing?.kind === 'mirror' && (
+              <Notice tone="info">
+                Mirror <NameLink to="mirrors" name={topic.importing.name} /> copies most configs. Change those at the
+                source.
+              </Notice>
+            )}
             {tab === 'configs' && <TopicConfigs topic={name} mode={topic.queueMode} />}
             {tab === 'history' && (
               <Card title="Leader and ISR changes">

@@ -92,7 +92,7 @@ export function Form(props: FormProps & FormEvents): VNode {
             Preview
           </button>
         ) : (
-          <button type="submit" class={look} aria-busy={phase !== 'editing'} disabled={fixed.isLoading}>
+          <button type="submit" class={look} aria-busy={phase !== 'editing'} disabled={fixed.isBlocked}>
             {submit}
           </button>
         )}
@@ -214,6 +214,9 @@ export function Field({ label, name, initial = '', hint = '', type = 'text', req
       <span>{label}</span>
       {type === 'lines' ? (
         <textarea {...shared} rows={4} />
+      ) : type === 'number' ? (
+        // A browser's number field refuses 1,000.
+        <input {...shared} inputMode="numeric" autocomplete="off" />
       ) : (
         <input {...shared} type={type.replace('new-', '') as 'text'} autocomplete={AUTOCOMPLETE[type] ?? 'off'} />
       )}

@@ -64,16 +64,14 @@ export function Effects({ effects, unknown }: Api<'Preview'>): VNode | null {
 
 /** For a form whose fields do not alter its change. It stays current while the form is open. */
 export function useEffects(change: PreviewRequest | null): {
-  readonly isLoading: boolean;
+  /** Its effects are not shown yet, or it would be refused. */
+  readonly isBlocked: boolean;
   readonly view: VNode | null;
 } {
   const options = { ...(change && optionsOf(change)), costly: true };
   const { data, error } = useLive<Api<'Preview'>>(change && urlOf(change), REFRESH_MS, options);
-  if (error !== null)
-    return {
-      isLoading: false,
-      view: isRefusal(error) ? <Refusal reason={error.message} /> : <Effects {...notComputed(error)} />,
-    };
-  if (change === null || data !== null) return { isLoading: false, view: data && <Effects {...data} /> };
-  return { isLoading: true, view: <p class="muted">Working out what this affects…</p> };
+  if (error !== null && isRefusal(error)) return { isBlocked: true, view: <Refusal reason={error.message} /> };
+  if (error !== null) return { isBlocked: false, view: <Effects {...notComputed(error)} /> };
+  if (change === null || data !== null) return { isBlocked: false, view: data && <Effects {...data} /> };
+  return { isBlocked: true, view: <p class="muted">Working out what this affects…</p> };
 }

@@ -50,7 +50,9 @@ export function durationOf(label: string, typed: string): string | undefined {
 }
 
 export function numberOf(text: string): number | undefined {
-  return text.trim() === '' ? undefined : Number(plainNumber(text.trim()));
+  const plain = plainNumber(text.trim());
+  if (!/^(-?\d+)?$/.test(plain)) throw new Error(`"${plain}" is not a whole number.`);
+  return plain === '' ? undefined : Number(plain);
 }
 
 /** Separated by commas or spaces. */

@@ -63,6 +63,7 @@ describe('a job', () => {
 
   it('says why each of its children has not finished, and links to them', async () => {
     videos = await client.queue('videos', { keepResults: '1h' });
+    await api('PATCH', 'topics/videos/configs', { 'queue.history': '1h' });
     encodes = await client.queue('encodes');
     const thumbs = await client.queue('thumbs');
     await api('POST', 'queues/thumbs/pause');
@@ -126,6 +127,11 @@ describe('a job', () => {
     await act('Delete', {});
     await see('This cancels 2 child jobs in encodes', dialog());
     await cancel();
+    await visit('queues/thumbs');
+    await heading('thumbs');
+    await act('Purge', {});
+    await see('This fails 1 parent job in videos', dialog());
+    await cancel();
   });
 
   it('is listed with its result once it has completed', async () => {
@@ -142,6 +148,10 @@ describe('a job', () => {
     await click('completed');
     await row('{"url":"videos"}').getByRole('link').click();
     await see('"url": "videos"', page.getByRole('region', { name: 'Result' }));
+    await screenshot('completed-job');
+    await visit('queues/videos/history');
+    await page.getByRole('link', { name: 'Job page' }).first().click();
+    await heading('videos:0:0');
   });
 
   it('that failed through a child leads to it, and can be retried', async () => {
@@ -157,6 +167,20 @@ describe('a job', () => {
     await page.getByRole('region', { name: 'Its wait' }).getByRole('link', { name: 'encodes:0:' }).waitFor();
     await act('Retry', {}, 'Run again');
     expect((await api('POST', 'queues/videos/receive?wait=30s')).messages[0].value).toBe('second');
+    await closed();
+  });
+
+  it('lists all of its buried children, and runs them again', async () => {
+    const [books, pages] = [await client.queue('books'), await client.queue('pages')];
+    const { id } = await books.send('atlas');
+    const [parent] = await books.receive({ wait: 30_000 });
+    const children = Array.from({ length: 14 }, (_, value) => ({ queue: pages, value }));
+    await parent.waitFor('bind', children, { onFailure: 'bury' });
+    for (const _child of children) await (await pages.receive({ max: 1, wait: 30_000 }))[0].bury();
+    await visit(`jobs/${id}`);
+    await expect.poll(() => row('pages:0:').filter({ hasText: 'buried' }).count(), WAIT).toBe(14);
+    await act('Retry children', {}, 'Run again');
+    await expect.poll(() => row('pages:0:').filter({ hasText: 'ready' }).count(), WAIT).toBe(14);
     await closed();
   });
 });
@@ -181,6 +205,25 @@ describe('a change', () => {
     ).not.toBe('topic');
     await act(edit, { Value: '2h' }, 'Save', 'Save anyway');
     await see('Changed retention.ms', result());
+  });
+
+  it('of min.insync.replicas beyond the replicas says what that does', async () => {
+    await visit('topics/orders/configs?search=min.insync.replicas');
+    await act(row('min.insync.replicas').getByRole('button'), { Value: '5' }, 'Save');
+    await see('min.insync.replicas=5 exceeds the 1 replica', dialog());
+    await cancel();
+  });
+
+  it('of a subscription is previewed also when its group subscribes again', async () => {
+    await api('POST', 'queues', { name: 'news', configs: { 'queue.mode': 'subscriptions' } });
+    await api('POST', 'queues/news/subscriptions', { group: 'fans' });
+    // Beyond the default retention, for the test of the retention hold.
+    await api('POST', 'topics/news/records', values(2, { timestamp: Date.now() - 8 * 86_400_000 }));
+    await visit('queues/news');
+    await heading('news');
+    await act('Subscribe', { Group: 'fans', Configs: 'queue.filter.tags=sport' }, 'Subscribe');
+    await see('This discards up to 2 messages of news for fans', dialog());
+    await cancel();
   });
 
   it('is not blocked by a preview that fails', async () => {
@@ -269,10 +312,22 @@ describe('a page', () => {
     await api('POST', 'queues', { name: 'fair', configs: { 'queue.concurrency.per.key': '2' } });
     await visit('queues/fair');
     await see('at most 2 for each key');
+    await act('Publish', { Value: 'v', Priority: '1,024' }, 'Send');
+    await see('Published as message 0:0', result());
     await api('POST', 'topics', { name: 'blind' });
     expect((await api('GET', 'cluster/events?topic=blind')).events.filter(({ kind }) => kind === 'topic')).toHaveLength(
       1,
     );
+  });
+
+  it('shows a retention hold, and counts the partitions that Topics lists', async () => {
+    await visit('queues/news');
+    await see(/^retention hold: [1-9]/);
+    await screenshot('hold');
+    const { topics } = await api('GET', 'topics');
+    await visit('cluster');
+    await shows('Partitions', new RegExp(`^${topics.reduce((sum, { partitions }) => sum + partitions, 0)}$`));
+    await shows('Partitions', `of ${topics.length} topics`);
   });
 
   it('of Chaos starts one load on a double click, and says when its topic is gone', async () => {

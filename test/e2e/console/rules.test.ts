@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
 import { connect } from '../../../src/client/connect.ts';
@@ -21,6 +22,8 @@ import {
   visit,
 } from './page.ts';
 
+/** That of the fault controller. */
+const WATCH_GAP_MS = 2000;
 const directory = mkdtempSync(join(tmpdir(), 'console-'));
 const start = () =>
   startRealCluster({ dataDir: join(directory, 'data'), settings: { 'offsets.topic.num.partitions': 1 } });
@@ -297,6 +300,19 @@ describe('a page', () => {
     await link.waitFor({ state: 'detached' });
   });
 
+  it('of Chaos lists an election that happened between two distant polls', async () => {
+    await expect.poll(async () => (await cluster.perform('state')).controller, { timeout: 60_000 }).not.toBeNull();
+    const { controller, metadataTerm } = await api('GET', 'cluster');
+    const survivor = apiOf(() => cluster.nodes[controller % 3]);
+    await Promise.all([cluster.kill(controller), setTimeout(WATCH_GAP_MS)]);
+    await expect
+      .poll(async () => (await survivor('GET', 'cluster')).metadataTerm, { timeout: 60_000 })
+      .toBeGreaterThan(metadataTerm);
+    await cluster.start(controller);
+    await visit('chaos');
+    await see(/is the controller in term \d+, elected within the last \d+ s/);
+  });
+
   it('of Chaos fits a laptop, gives no time to an election that it did not see, and claims only what was verified', async () => {
     await visit('chaos');
     await see('node 1 exited');
@@ -327,6 +343,13 @@ describe('a page', () => {
     await click('Run again');
     await see(/^[1-9]\d* errors?$/, page.locator('.heading'));
     expect(await page.getByText('has changed since these checks').count()).toBe(0);
+    await visit('chaos');
+    await page.getByRole('button', { name: 'Verify again' }).waitFor();
+  });
+
+  it('of Groups gives no exact number while nodes are silent', async () => {
+    await visit('groups');
+    await see(/^(≥ \d+|unknown)$/, page.locator('.heading'));
     await visit('chaos');
     await page.getByRole('button', { name: 'Verify again' }).waitFor();
   });

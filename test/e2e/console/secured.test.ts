@@ -127,6 +127,9 @@ it('offers a restricted user only what its ACLs allow, as soon as they do', asyn
   await visit('queues/jobs/schedules');
   await act('Set schedule', { Name: 'nightly', Cron: '@yearly' }, 'Save');
   await see('Scheduled nightly', result());
+  await visit('queues');
+  await row('jobs').waitFor();
+  expect(await page.getByRole('button', { name: 'Create queue' }).count()).toBe(0);
 });
 
 it('says that ACLs hide the subscriptions of a topic', async () => {
@@ -169,6 +172,9 @@ it('signs in with a token, warns of names and of deleting the last admin', async
   await see('This stops schedule nightly of jobs', dialog());
   await click('Cancel');
   await visit('definitions');
+  await act(row('worker').filter({ hasText: 'write' }).getByRole('button', { name: 'Remove' }), {});
+  await see('This stops schedule nightly of jobs', dialog());
+  await click('Cancel');
   await act('Add ACL', { Principal: 'user:ann', 'Resource name': 'jobs' }, 'Add');
   await see('would match nobody', dialog());
   await click('Cancel');
@@ -231,6 +237,7 @@ it('imports the export of the secured cluster into an open one, without its ACLs
 });
 
 it('mirrors a source with TLS and SASL, and warns in the list while it is down', async () => {
+  await cli('group seek reader --topic private --to end');
   await visit('mirrors');
   const source = {
     Name: 'copy',
@@ -249,8 +256,20 @@ it('mirrors a source with TLS and SASL, and warns in the list while it is down',
   await see('SASL_SSL');
   await see(/^0$/, stat('Lag').locator('..'));
   await row('private').getByRole('link').click();
+  await page.getByRole('heading', { level: 1, name: 'private' }).waitFor();
   await click('Delete');
-  await see('copies it again', dialog());
+  await see('This would be refused: mirror copy copies private again', dialog());
+  expect(await dialog().getByRole('button', { name: 'Delete for good' }).isDisabled()).toBe(true);
+  await screenshot('refused');
+  await click('Cancel');
+  await visit('topics/private/configs?search=retention.');
+  await row('local.retention.ms').getByRole('button').waitFor();
+  expect(await row('delete.retention.ms').getByRole('button').count()).toBe(0);
+  await screenshot('mirrored-configs');
+  await expect.poll(async () => (await api('GET', 'groups')).total, { timeout: 30_000 }).toBe(1);
+  await visit('groups/reader');
+  await act('Reset offsets', {}, 'Preview');
+  await see('mirror copy copies the offsets of group reader', dialog());
   await click('Cancel');
   await visit('topics/private/records');
   await see('hello');
