@@ -8,12 +8,10 @@
  * docs/internals/runtime.md has the measurements.
  */
 import type { Clock } from '../ports/index.ts';
-import { watchRate } from './arrivals.ts';
+import { TRAFFIC_BYTES, watchRate } from './arrivals.ts';
 import type { Arrivals } from './arrivals.ts';
 import { TurbofanPacing } from './turbofan-pacing.ts';
 
-/** In a second. Heartbeats bring less than a tenth of it. */
-const TRAFFIC_BYTES = 16 << 10;
 /** The flags are chosen again after this many bytes. They were a stream if they took at most {@link STREAM_MS}. */
 const STREAM_BYTES = 16 << 20;
 const STREAM_MS = 1000;

@@ -14,6 +14,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Clock, LogSink } from '../ports/index.ts';
 import { watchRate } from './arrivals.ts';
 import type { Arrivals } from './arrivals.ts';
+import { HeapShrinking, NO_REDUCER_FLAGS, startShrinkingCollection } from './heap-shrinking.ts';
 import { startCollection } from './heap-watch.ts';
 import { trimAllocator } from './trim-allocator.ts';
 
@@ -48,6 +49,8 @@ export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): n
 
 export interface Heap {
   usedBytes(): number;
+  /** With its free space and its buffers. */
+  committedBytes(): number;
   /** Of the whole process. */
   residentBytes(): number;
   setGrowingPercent(percent: number): void;
@@ -55,16 +58,24 @@ export interface Heap {
   limitYoung(bytes: number): void;
   /** Starts a full collection. */
   collect(): void;
+  /** Starts a full collection that also gives up free space, and discards compiled code. */
+  shrink(): void;
   /** Returns freed buffers to the operating system. */
   release(): void;
 }
 
+/** From now on, V8 no longer shrinks the heap by itself. */
 export function processHeap(log: LogSink): Heap {
   // Loaded by who needs it: 2 ms of a start.
   const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8');
   let mayYoungGrow = true;
+  for (const flag of NO_REDUCER_FLAGS) setFlagsFromString(flag);
   return {
     usedBytes: () => getHeapStatistics().used_heap_size,
+    committedBytes() {
+      const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics();
+      return heap + buffers;
+    },
     residentBytes: () => process.memoryUsage.rss(),
     setGrowingPercent: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
     limitYoung(bytes) {
@@ -74,6 +85,7 @@ export function processHeap(log: LogSink): Heap {
       mayYoungGrow = mayGrow;
     },
     collect: startCollection,
+    shrink: startShrinkingCollection,
     release: () => void trimAllocator(log),
   };
 }
@@ -90,6 +102,7 @@ export function keepHeapRoom(
   let isReleaseDue = false;
   let busyChecks = 0;
   let percent = -1;
+  const shrinking = new HeapShrinking(network, clock);
   const setRoom = (): void => {
     const wanted = heapGrowingPercent(heap.usedBytes(), isStreaming ? roomBytes : Math.min(roomBytes, CALM_ROOM_BYTES));
     if (wanted !== percent) heap.setGrowingPercent((percent = wanted));
@@ -97,16 +110,19 @@ export function keepHeapRoom(
   };
   const check = (): void => {
     clock.setTimer(CHECK_INTERVAL, check, 'aligned');
+    const isCrowded = heap.residentBytes() > CROWDED_SHARE * total;
     // V8 frees the buffers on another thread, after the collection.
-    if (isReleaseDue || (isStreaming && heap.residentBytes() > CROWDED_SHARE * total)) heap.release();
+    if (isReleaseDue || (isStreaming && isCrowded)) heap.release();
     busyChecks = (clock.utilization?.() ?? 0) >= BUSY_UTILIZATION ? busyChecks + 1 : 0;
     if (busyChecks >= (isStreaming ? 1 : 2)) [isStreaming, streamedAt] = [true, clock.now()];
     const hasEnded = isStreaming && clock.now() - streamedAt >= CALM_AFTER_MS;
-    isReleaseDue = hasEnded;
     if (hasEnded) isStreaming = false;
     setRoom();
+    const mustShrink = !isStreaming && shrinking.isDue(heap.committedBytes(), isCrowded);
+    isReleaseDue = hasEnded || mustShrink;
+    if (mustShrink) heap.shrink();
     // The limit of the stream holds until the next collection, which may be minutes away.
-    if (hasEnded && heap.usedBytes() <= FORCED_COLLECTION_BYTES_MAX) heap.collect();
+    else if (hasEnded && heap.usedBytes() <= FORCED_COLLECTION_BYTES_MAX) heap.collect();
   };
   watchRate(network, clock, STREAM_BYTES, () => {
     streamedAt = clock.now();

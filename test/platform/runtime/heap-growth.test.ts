@@ -24,6 +24,9 @@ it('a heap much larger than the room may grow by half', () => {
   expect(heapGrowingPercent(1024 * MIB)).toBe(50);
 });
 
+/** What happens 20 s after the start to a node without traffic. */
+const IDLE = ['shrink', 'release'];
+
 /** What is done to a heap of `usedMib` while 4 MiB arrive after each of the pauses, and in the minute after. */
 async function heapEvents(
   usedMib: number,
@@ -34,23 +37,25 @@ async function heapEvents(
 ): Promise<readonly (number | string)[]> {
   const clock = Object.assign(new TestClock(), { utilization: () => utilizations.shift() ?? 0 });
   const events: (number | string)[] = [];
-  let arrive = (): void => undefined;
+  const waiting: (() => void)[] = [];
   keepHeapRoom(
     { heapRoom: roomMib * MIB, total: 8 * roomMib * MIB },
-    { afterReceiving: (_bytes, arrived) => (arrive = arrived) },
+    { afterReceiving: (_bytes, arrived) => waiting.push(arrived) },
     clock,
     {
       usedBytes: () => usedMib * MIB,
+      committedBytes: () => usedMib * MIB,
       residentBytes: () => residentMib * MIB,
       setGrowingPercent: (percent) => events.push(percent),
       limitYoung: (bytes) => events.push(`young ${bytes / MIB}`),
       release: () => events.push('release'),
       collect: () => events.push('collect'),
+      shrink: () => events.push('shrink'),
     },
   );
   for (const pause of pausesMs) {
     await clock.advance(pause);
-    arrive();
+    for (const arrived of waiting.splice(0)) arrived();
   }
   await clock.advance(60_000);
   return events;
@@ -58,18 +63,18 @@ async function heapEvents(
 
 it('gives a stream its room, and takes it back once when the stream has ended', async () => {
   const stream = [30_000, ...Array.from({ length: 20 }, () => 500)];
-  expect(await heapEvents(16, stream)).toEqual([300, 800, 300, 'collect', 'release']);
+  expect(await heapEvents(16, stream)).toEqual([300, ...IDLE, 800, 300, 'collect', 'release']);
 });
 
 it('returns free pages during a stream while the process is close to its budget', async () => {
   const stream = [30_000, ...Array.from({ length: 20 }, () => 500)];
   const releases = async (residentMib) =>
     (await heapEvents(16, stream, 128, residentMib)).filter((event) => event === 'release').length;
-  expect([await releases(700), await releases(800)]).toEqual([1, 8]);
+  expect([await releases(700), await releases(800)]).toEqual([2, 9]);
 });
 
 it('gives light traffic no more room', async () => {
-  expect(await heapEvents(16, [3000, 3000, 3000])).toEqual([300]);
+  expect(await heapEvents(16, [3000, 3000, 3000])).toEqual([300, ...IDLE]);
 });
 
 it('gives a busy event loop the room of a stream, but not one that is busy for a moment', async () => {
@@ -79,15 +84,16 @@ it('gives a busy event loop the room of a stream, but not one that is busy for a
     300,
     'collect',
     'release',
+    ...IDLE,
   ]);
-  expect(await heapEvents(16, [], 128, 100, [0, 1, 0.2, 1, 0.2])).toEqual([300]);
+  expect(await heapEvents(16, [], 128, 100, [0, 1, 0.2, 1, 0.2])).toEqual([300, ...IDLE]);
 });
 
-it('starts no collection of a large heap', async () => {
+it('starts no collection of a large heap after a stream', async () => {
   expect(await heapEvents(128, [10, 10])).toEqual([50, 100, 50, 'release']);
 });
 
 it('limits the young generation only when there is little room', async () => {
   expect(await heapEvents(16, [], 32)).toContain('young 8');
-  expect(await heapEvents(16, [], 64)).toEqual([300]);
+  expect(await heapEvents(16, [], 64)).toEqual([300, ...IDLE]);
 });
