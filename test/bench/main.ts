@@ -5,6 +5,7 @@
  * measures a running Kafka-compatible cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
  * `--against CHECKOUT` compares this build with another. A name also selects the workloads below it, as `everyday/amqp` does.
  * `--warm-up SECONDS` gives each everyday workload a fixed warm-up, instead of one that lasts until its rate is level.
+ * `turns` and `pause` load this build and the other system alternately. `--shapes A,B` chooses the everyday shapes of `turns`.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
  * client shares the machine with the servers: look at "other work", run it on a quiet machine, and compare ratios.
@@ -13,8 +14,8 @@ import { execFileSync } from 'node:child_process';
 import { cpus, release, totalmem } from 'node:os';
 import { parseArgs } from 'node:util';
 import { VERSION } from '../../src/version.ts';
-import { workloadsAgainst } from './against/index.ts';
-import type { RunningCluster } from './bench-target.ts';
+import { programOf, workloadsAgainst } from './against/index.ts';
+import { changingWorkloads } from './changing/index.ts';
 import { EVERYDAY_AMQP, EVERYDAY_KAFKA } from './everyday/index.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
@@ -25,32 +26,31 @@ import { latency } from './workloads/latency.ts';
 import { neighbourWorkloads } from './neighbours/index.ts';
 import { start } from './workloads/start.ts';
 import { stream1024, streamRate } from './workloads/stream.ts';
-import type { Workload } from './workloads/workload.ts';
+import type { Workload, WorkloadOptions } from './workloads/workload.ts';
 import { scale } from './workloads/scale.ts';
 
+const [CHANGING_AMQP, CHANGING_KAFKA] = [changingWorkloads('amqp'), changingWorkloads('kafka')];
+const CHANGING_CLIENT = changingWorkloads('client');
+const CHANGING = [...CHANGING_AMQP, ...CHANGING_KAFKA, ...CHANGING_CLIENT];
 /** These use only Kafka's protocol. */
-const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, streamRate, ...EVERYDAY_KAFKA];
-const AMQP_WORKLOADS: readonly Workload[] = [amqp, ...EVERYDAY_AMQP];
+const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, streamRate, ...EVERYDAY_KAFKA, ...CHANGING_KAFKA];
+const AMQP_WORKLOADS: readonly Workload[] = [amqp, ...EVERYDAY_AMQP, ...CHANGING_AMQP];
 const LONG_WORKLOADS: readonly Workload[] = [...neighbourWorkloads(), scale];
-const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, streamRate, ...EVERYDAY_AMQP, ...EVERYDAY_KAFKA];
+const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, streamRate, ...EVERYDAY_AMQP, ...EVERYDAY_KAFKA, ...CHANGING];
 const WORKLOADS: readonly Workload[] = [
   start,
   idle,
   ...KAFKA_WORKLOADS,
   failover,
   ...AMQP_WORKLOADS,
+  ...CHANGING_CLIENT,
   ...LONG_WORKLOADS,
 ];
 const FLUSHES = ['always', 'os'] as const;
 
-interface Arguments {
+interface Arguments extends WorkloadOptions {
   readonly workloads: readonly Workload[];
   readonly flushes: readonly string[];
-  readonly running: RunningCluster | null;
-  readonly amqpUrl: string | null;
-  readonly pids: readonly number[];
-  readonly quick: boolean;
-  readonly warmUpMs: number | null;
   readonly json: boolean;
 }
 
@@ -62,11 +62,22 @@ const OPTIONS = {
   pids: { type: 'string' },
   'topic-config': { type: 'string', multiple: true },
   'warm-up': { type: 'string' },
+  shapes: { type: 'string' },
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
 } as const;
 
 const selects = (name: string, workload: Workload): boolean => `${workload.name}/`.startsWith(`${name}/`);
+
+function checkShapes(shapes: readonly string[], workloads: readonly Workload[]): string | null {
+  for (const workload of workloads) {
+    const known = CHANGING.find((each) => each === workload)?.shapes ?? [];
+    if (known.length === 0) return `${workload.name} takes no --shapes`;
+    const unknown = shapes.find((shape) => !known.includes(shape));
+    if (unknown !== undefined) return `${workload.name} has no shape ${unknown}; there are ${known.join(', ')}`;
+  }
+  return null;
+}
 
 /** The arguments, or what is wrong with them. */
 function readArguments(args: readonly string[]): Arguments | string {
@@ -82,9 +93,9 @@ function readArguments(args: readonly string[]): Arguments | string {
   if (values.pids !== undefined && ((bootstrap ?? amqpUrl) === null || !/^\d+(,\d+)*$/.test(values.pids)))
     return '--pids takes the process ids of the servers at --bootstrap or --amqp, separated by commas';
   const warmUp = values['warm-up'];
-  const isEveryday = names.length > 0 && names.every((name) => name.startsWith('everyday'));
+  const isEveryday = names.length > 0 && names.every((name) => /^(everyday|turns|pause)/.test(name));
   if (warmUp !== undefined && (!isEveryday || !/^\d{1,4}$/.test(warmUp)))
-    return '--warm-up takes up to 9999 seconds, for the everyday workloads';
+    return '--warm-up takes up to 9999 seconds, for the workloads everyday, turns and pause';
   const configs = (values['topic-config'] ?? []).map((text) => text.split(/=(.*)/s, 2));
   if (configs.some(([, value]) => value === undefined || bootstrap === undefined))
     return '--topic-config takes KEY=VALUE, for the topics at --bootstrap';
@@ -92,7 +103,8 @@ function readArguments(args: readonly string[]): Arguments | string {
   const pids = values.pids?.split(',').map(Number) ?? [];
   const running = bootstrap === undefined ? null : { bootstrap: bootstrap.split(','), pids, topicConfig };
   const alone = amqpUrl !== null ? AMQP_WORKLOADS : running === null ? WORKLOADS : KAFKA_WORKLOADS;
-  const offered = against === undefined ? alone : workloadsAgainst(against);
+  const otherProgram = against === undefined ? null : programOf(against);
+  const offered = otherProgram === null ? alone : workloadsAgainst(otherProgram, CHANGING);
   if (typeof offered === 'string') return offered;
   const unknown = names.find((name) => offered.every((workload) => !selects(name, workload)));
   if (unknown !== undefined)
@@ -100,12 +112,17 @@ function readArguments(args: readonly string[]): Arguments | string {
   const workloads = offered.filter((workload) =>
     names.length === 0 ? !ON_REQUEST.includes(workload) : names.some((name) => selects(name, workload)),
   );
+  const shapes = values.shapes?.split(',') ?? null;
+  const shapesError = shapes === null ? null : checkShapes(shapes, workloads);
+  if (shapesError !== null) return shapesError;
   const flushes = against !== undefined ? ['always'] : running === null && amqpUrl === null ? FLUSHES : ['unknown'];
   return {
     workloads,
     flushes: flush === undefined ? flushes : [flush],
     running,
     amqpUrl,
+    otherProgram,
+    shapes,
     pids,
     quick,
     warmUpMs: warmUp === undefined ? null : 1000 * Number(warmUp),

@@ -23,16 +23,19 @@ interface Build {
   readonly time: number[];
 }
 
-/** A string says what is wrong with `checkout`. */
-export function workloadsAgainst(checkout: string): readonly Workload[] | string {
-  const program = resolve(process.env['INIT_CWD'] ?? '.', checkout, 'dist/bin/flotilla.js');
+export function programOf(checkout: string): string {
+  return resolve(process.env['INIT_CWD'] ?? '.', checkout, 'dist/bin/flotilla.js');
+}
+
+/** A string says what is wrong with `program`. `more` are offered too. */
+export function workloadsAgainst(program: string, more: readonly Workload[]): readonly Workload[] | string {
   if (!existsSync(program)) return `${program} does not exist; run npm ci and npm run build in that checkout`;
   const sliced = SLICED_LOADS.map((load): Workload => ({
     name: load.name,
     about: load.about,
     run: (flush, figures, { quick }) => compare(load, program, flush, quick ? 6 : 16, figures),
   }));
-  return [...sliced, ...neighbourWorkloads(program)];
+  return [...sliced, ...neighbourWorkloads(program), ...more];
 }
 
 async function compare(

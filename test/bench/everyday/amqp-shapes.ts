@@ -33,6 +33,7 @@ export const AMQP_SHAPES: Readonly<Record<string, Shape<AmqpClients>>> = {
     },
   },
   'many-queues': { about: '16 senders over 100 queues', start: spread(100, 16, 0) },
+  'many-senders': { about: '256 senders over 100 queues', start: spread(100, 256, 0) },
   light: { about: '20 queues that share 200 messages a second', start: spread(20, 10, 50) },
   'prefetch-1': {
     about: '8 consumers that hold one message each',

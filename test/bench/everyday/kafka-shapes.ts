@@ -19,7 +19,7 @@ function read(
 ): void {
   const assignments = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, from: { offset: 0 } }));
   const consumer = new Consumer(client, { assignments, isolation: 'committed' });
-  load.repeat(async () => {
+  load.poll(async () => {
     for (const { offset, value } of (await consumer.poll()).flatMap(({ records }) => records)) {
       if (!load.isRunning) return;
       if (onOffset !== undefined) await onOffset(offset);
@@ -41,6 +41,7 @@ function keyed(partitions: number, producers: number, readers: number, periodMs 
 
 export const KAFKA_SHAPES: Readonly<Record<string, Shape<BenchTarget>>> = {
   keyed: { about: '16 producers over 24 partitions', start: keyed(24, 16, 1) },
+  'many-senders': { about: '256 producers over 24 partitions', start: keyed(24, 256, 1) },
   light: { about: '24 partitions that share 200 records a second', start: keyed(24, 10, 1, 50) },
   'many-readers': { about: '4 producers, and 20 consumers of all 12 partitions', start: keyed(12, 4, 20) },
   'commit-each': {

@@ -18,6 +18,11 @@ export interface Shape<Clients> {
   readonly start: (clients: Clients, load: Load) => Promise<void>;
 }
 
+export interface Measurement extends ReturnType<Stretch['end']> {
+  /** From sending to receiving, for each message. */
+  readonly delays: readonly number[];
+}
+
 export function stampedBody(): Buffer {
   const body = Buffer.alloc(BODY_BYTES);
   body.writeDoubleBE(performance.now());
@@ -31,13 +36,16 @@ export async function times(count: number, start: (index: number) => unknown): P
 export class Load {
   readonly #isQuick: boolean;
   readonly #warmUpMs: number | null;
+  readonly #backlogThousands: number;
   readonly #loops: Promise<void>[] = [];
   readonly #errors: unknown[] = [];
   #delays: number[] = [];
   #left = Infinity;
   #isRunning = true;
+  #pause: Promise<void> | null = null;
 
-  constructor(isQuick: boolean, warmUpMs: number | null = null) {
+  constructor(isQuick: boolean, warmUpMs: number | null = null, backlogThousands = isQuick ? 20 : 300) {
+    this.#backlogThousands = backlogThousands;
     this.#warmUpMs = warmUpMs;
     this.#isQuick = isQuick;
   }
@@ -56,13 +64,26 @@ export class Load {
 
   /** Sends a backlog that `readers` will each receive. */
   async fill(readers: number, send: () => Promise<unknown>): Promise<void> {
-    const thousands = this.#isQuick ? 20 : 300;
-    this.#left = thousands * 1000 * readers;
-    await times(thousands, () => Promise.all(Array.from({ length: 1000 }, send)));
+    this.#left = this.#backlogThousands * 1000 * readers;
+    await times(this.#backlogThousands, () => Promise.all(Array.from({ length: 1000 }, send)));
   }
 
-  /** Repeats `step` back to back, or at a random moment of each period. */
+  /** Repeats `step` back to back, or at a random moment of each period, except during a pause. */
   repeat(step: () => Promise<unknown>, periodMs = 0): void {
+    this.#loop(() => this.#pause ?? step(), periodMs);
+  }
+
+  /** Repeats a consumer's `step`, during a pause too. */
+  poll(step: () => Promise<unknown>): void {
+    this.#loop(step, 0);
+  }
+
+  async pause(ms: number): Promise<void> {
+    this.#pause = sleep(ms).then(() => void (this.#pause = null));
+    await this.#pause;
+  }
+
+  #loop(step: () => Promise<unknown>, periodMs: number): void {
     const loop = async (): Promise<void> => {
       for (let due = performance.now(); this.#isRunning; due += periodMs) {
         if (periodMs > 0) await sleep(Math.max(0, due + Math.random() * periodMs - performance.now()));
@@ -81,12 +102,9 @@ export class Load {
     try {
       await start(clients, this);
       const levelWindows = this.#isQuick || hasBacklog ? 0 : LEVEL_WINDOWS[servers.kind];
-      if (this.#warmUpMs === null) await warmUntilLevel(async () => (await this.#window()).length, levelWindows);
-      else await this.#window(this.#warmUpMs);
-      const stretch = new Stretch(servers.pids);
-      const delays = await this.#window();
-      const { seconds, nodesCpu, ownCpu, otherCores } = stretch.end();
-      if (delays.length === 0) throw new Error('no message was received');
+      if (this.#warmUpMs === null) await warmUntilLevel(async () => (await this.window()).length, levelWindows);
+      else await this.window(this.#warmUpMs);
+      const { delays, seconds, nodesCpu, ownCpu, otherCores } = await this.measure(servers.pids);
       figures.add('received', delays.length / seconds, '/s');
       if (!hasBacklog) figures.latencies('sent to received', delays);
       figures.add('server CPU per message', (nodesCpu * 1e6) / delays.length, 'µs');
@@ -95,6 +113,13 @@ export class Load {
     } finally {
       await this.stop();
     }
+  }
+
+  async measure(pids: readonly number[], ms?: number): Promise<Measurement> {
+    const stretch = new Stretch(pids);
+    const delays = [...(await this.window(ms))];
+    if (delays.length === 0) throw new Error('no message was received');
+    return { delays, ...stretch.end() };
   }
 
   /** Waits for at least `count` more messages, and resolves to their number. */
@@ -112,7 +137,7 @@ export class Load {
     await Promise.all(this.#loops);
   }
 
-  async #window(ms = this.#isQuick ? QUICK_WINDOW_MS : WINDOW_MS): Promise<readonly number[]> {
+  async window(ms = this.#isQuick ? QUICK_WINDOW_MS : WINDOW_MS): Promise<readonly number[]> {
     this.#delays = [];
     await sleep(ms);
     if (this.#errors.length > 0) throw this.#errors[0];

@@ -17,6 +17,10 @@ export interface WorkloadOptions {
   readonly running: RunningCluster | null;
   /** Of a running AMQP broker, or of its nodes with commas between them; null: the workload starts a cluster. */
   readonly amqpUrl: string | null;
+  /** The program of the build that `--against` names. */
+  readonly otherProgram: string | null;
+  /** Of the workloads in turns; null: the usual ones. */
+  readonly shapes: readonly string[] | null;
   /** Of the running servers. */
   readonly pids: readonly number[];
 }
