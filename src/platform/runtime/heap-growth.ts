@@ -14,7 +14,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Clock, LogSink } from '../ports/index.ts';
 import { watchRate } from './arrivals.ts';
 import type { Arrivals } from './arrivals.ts';
-import { HeapShrinking, NO_REDUCER_FLAGS, startShrinkingCollection } from './heap-shrinking.ts';
+import { HeapShrinking, KEEP_CODE_FLAGS, startShrinkingCollection } from './heap-shrinking.ts';
 import { startCollection } from './heap-watch.ts';
 import { trimAllocator } from './trim-allocator.ts';
 
@@ -69,7 +69,7 @@ export function processHeap(log: LogSink): Heap {
   // Loaded by who needs it: 2 ms of a start.
   const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8');
   let mayYoungGrow = true;
-  for (const flag of NO_REDUCER_FLAGS) setFlagsFromString(flag);
+  for (const flag of KEEP_CODE_FLAGS) setFlagsFromString(flag);
   return {
     usedBytes: () => getHeapStatistics().used_heap_size,
     committedBytes() {

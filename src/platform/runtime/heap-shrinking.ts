@@ -15,11 +15,13 @@ const CROWDED_INTERVAL_MS = 60_000;
 /** Without new traffic, the heap is shrunk again only when it has grown by this much. */
 const GROWTH_BYTES = 16 << 20;
 
-/**
- * A delay of 23 days, which starts again with each full collection.
- * `--memory-reducer-gc-count=0` would abort the process if the reducer were running at that moment.
- */
-export const NO_REDUCER_FLAGS = ['--memory-reducer-delay-ms=2000000000', '--gc-memory-reducer-start-delay-ms=2000000000'];
+export const KEEP_CODE_FLAGS = [
+  // 23 days, counted again from each full collection. A `--memory-reducer-gc-count` of 0 can abort a reducer that is running.
+  '--memory-reducer-delay-ms=2000000000',
+  '--gc-memory-reducer-start-delay-ms=2000000000',
+  // By default, the third ordinary collection drops those hidden classes too. Only those that compiled code refers to are kept.
+  '--retain-maps-for-n-gc=1000',
+];
 
 /** V8 reads the mode when a collection starts. */
 export function startShrinkingCollection(): void {
@@ -59,7 +61,8 @@ export class HeapShrinking {
     const isDue = isIdle
       ? hasGrown || this.#hadTraffic
       : hasGrown && isCrowded && now - this.#shrunkAt >= CROWDED_INTERVAL_MS;
-    if (isDue) [this.#shrunkAt, this.#leastBytes, this.#hadTraffic] = [now, heapBytes, !isIdle];
+    if (isIdle) this.#hadTraffic = false;
+    if (isDue) [this.#shrunkAt, this.#leastBytes] = [now, heapBytes];
     return isDue;
   }
 

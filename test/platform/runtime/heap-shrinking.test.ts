@@ -1,7 +1,7 @@
 /** A node keeps its compiled code through a pause, and shrinks its heap when it is idle for minutes or near its budget. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { HeapShrinking, NO_REDUCER_FLAGS } from '../../../src/platform/runtime/heap-shrinking.ts';
+import { HeapShrinking, KEEP_CODE_FLAGS } from '../../../src/platform/runtime/heap-shrinking.ts';
 import { TestClock } from '../../coordinators/groups/test-clock.ts';
 
 interface Scene {
@@ -48,18 +48,32 @@ it('shrinks a growing heap near the budget despite traffic, at most once a minut
 
 it('sets only flags that the running V8 lists', () => {
   const listed = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' }).match(/^ {2}--\S+/gm);
-  expect(listed).toEqual(expect.arrayContaining(NO_REDUCER_FLAGS.map((flag) => `  ${flag.split('=')[0]}`)));
+  expect(listed).toEqual(expect.arrayContaining(KEEP_CODE_FLAGS.map((flag) => `  ${flag.split('=')[0]}`)));
 });
 
-it('makes V8 shrink the heap on request, and in no other collection', () => {
+it('keeps compiled code through ordinary collections, until the heap is shrunk', () => {
   const script = `
-    import { startShrinkingCollection } from './src/platform/runtime/heap-shrinking.ts';
+    import { setFlagsFromString } from 'node:v8';
+    import { KEEP_CODE_FLAGS, startShrinkingCollection } from './src/platform/runtime/heap-shrinking.ts';
     import { startCollection, watchHeap } from './src/platform/runtime/heap-watch.ts';
-    const steps = [startShrinkingCollection, startCollection];
-    const alive = setInterval(() => {}, 1000);
-    const watch = watchHeap(() => setImmediate(steps.shift() ?? (() => clearInterval(alive, watch.stop()))));
-    startCollection();`;
-  const flags = ['--trace-gc', '--no-concurrent-array-buffer-sweeping', '--input-type=module'];
-  const trace = execFileSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8', timeout: 20_000 });
-  expect(trace.match(/Mark-Compact( \(reduce\))?/g)).toEqual(['Mark-Compact', 'Mark-Compact (reduce)', 'Mark-Compact']);
+    for (const flag of KEEP_CODE_FLAGS) setFlagsFromString(flag);
+    class Point { x = 1; y = 2; }
+    const sum = (point) => point.x + point.y;
+    %PrepareFunctionForOptimization(sum);
+    (() => {
+      for (let call = 0; call < 50; call += 1) sum(new Point());
+      %OptimizeFunctionOnNextCall(sum);
+      sum(new Point());
+    })();
+    let collected;
+    const watch = watchHeap(() => setImmediate(collected));
+    const alive = setInterval(() => Point, 1000);
+    for (const start of [...Array(4).fill(startCollection), startShrinkingCollection]) {
+      await new Promise((resolve) => { collected = resolve; start(); });
+      console.log(%ActiveTierIsTurbofan(sum));
+    }
+    clearInterval(alive, watch.stop());`;
+  const flags = ['--allow-natives-syntax', '--no-concurrent-array-buffer-sweeping', '--input-type=module'];
+  const output = execFileSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8', timeout: 20_000 });
+  expect(output.match(/true|false/g)).toEqual(['true', 'true', 'true', 'true', 'false']);
 });
