@@ -36,7 +36,13 @@ const CHANGING = [...CHANGING_AMQP, ...CHANGING_KAFKA, ...CHANGING_CLIENT];
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, streamRate, ...EVERYDAY_KAFKA, ...CHANGING_KAFKA];
 const AMQP_WORKLOADS: readonly Workload[] = [amqp, ...EVERYDAY_AMQP, ...CHANGING_AMQP];
 const LONG_WORKLOADS: readonly Workload[] = [...neighbourWorkloads(), scale];
-const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, streamRate, ...EVERYDAY_AMQP, ...EVERYDAY_KAFKA, ...CHANGING];
+const ON_REQUEST: readonly Workload[] = [
+  ...LONG_WORKLOADS,
+  streamRate,
+  ...EVERYDAY_AMQP,
+  ...EVERYDAY_KAFKA,
+  ...CHANGING,
+];
 const WORKLOADS: readonly Workload[] = [
   start,
   idle,

@@ -5,12 +5,12 @@
  *
  * A small message passes through hundreds of functions, and with V8's defaults many of them stay unoptimized for minutes.
  * A stream has few, large batches. There the compilers cost more CPU than they save, as they would for an idle node's heartbeats.
+ * Only Maglev starts sooner. TurboFan would also compile the code that creates a queue, at a cost that this code never repays.
  * docs/internals/runtime.md has the measurements.
  */
 import type { Clock } from '../ports/index.ts';
 import { TRAFFIC_BYTES, watchRate } from './arrivals.ts';
 import type { Arrivals } from './arrivals.ts';
-import { TurbofanPacing } from './turbofan-pacing.ts';
 
 /** The flags are chosen again after this many bytes. They were a stream if they took at most {@link STREAM_MS}. */
 const STREAM_BYTES = 16 << 20;
@@ -23,19 +23,8 @@ export interface OptimizationFlags {
 }
 
 const NODE_26_FLAGS: OptimizationFlags = {
-  eager: [
-    '--invocation-count-for-turbofan=500',
-    '--invocation-count-for-maglev=100',
-    '--max-inlined-bytecode-size-cumulative=2500',
-    // Otherwise code that Maglev makes while TurboFan is off would never ask for it.
-    '--force-emit-interrupt-budget-checks',
-  ],
-  defaults: [
-    '--invocation-count-for-turbofan=3000',
-    '--invocation-count-for-maglev=400',
-    '--max-inlined-bytecode-size-cumulative=920',
-    '--no-force-emit-interrupt-budget-checks',
-  ],
+  eager: ['--invocation-count-for-maglev=100', '--max-inlined-bytecode-size-cumulative=2500'],
+  defaults: ['--invocation-count-for-maglev=400', '--max-inlined-bytecode-size-cumulative=920'],
 };
 
 /** V8 cannot be asked for its flags, and prints an error for an unknown one. So a version that nobody has tried gets none. */
@@ -64,13 +53,7 @@ export function followTraffic(network: Arrivals, clock: Clock, setEager: (isEage
 export function optimizeEarly(network: Arrivals, clock: Clock): void {
   const { eager, defaults } = optimizationFlags(process.versions.node);
   const { setFlagsFromString } = process.getBuiltinModule('node:v8');
-  const hasMaglev = eager.length > 0 && Reflect.get(process.config.variables, 'v8_enable_maglev') === 1;
-  const pacing = new TurbofanPacing(clock, (isEnabled) =>
-    setFlagsFromString(isEnabled ? '--turbofan' : '--no-turbofan'),
-  );
   followTraffic(network, clock, (isEager) => {
-    if (!isEager) pacing.stop();
     for (const flag of isEager ? eager : defaults) setFlagsFromString(flag);
-    if (isEager && hasMaglev) pacing.start();
   });
 }

@@ -48,7 +48,13 @@ async function runTurn(protocol: Protocol, system: System, shape: string, times:
   return { ...measurement, ...system.takeCompilerWork() };
 }
 
-async function inTurns(protocol: Protocol, systems: readonly System[], shape: string, times: Times, figures: Figures): Promise<void> {
+async function inTurns(
+  protocol: Protocol,
+  systems: readonly System[],
+  shape: string,
+  times: Times,
+  figures: Figures,
+): Promise<void> {
   const sides = systems.map((system) => ({ system, turns: [] as Turn[] }));
   for (let round = 0; round < times.turns; round += 1)
     for (const { system, turns } of sides) turns.push(await runTurn(protocol, system, shape, times));
@@ -56,7 +62,12 @@ async function inTurns(protocol: Protocol, systems: readonly System[], shape: st
     if (unit === 'ms' && protocol.shapes[shape]?.hasBacklog) continue;
     const values = sides.map(({ turns }) => turns.map(of));
     for (const [index, each] of values.entries())
-      figures.add(`${shape}, ${systems[index]?.name}: ${what}`, percentile(each, 0.5), unit, each.map(Math.round).join(', '));
+      figures.add(
+        `${shape}, ${systems[index]?.name}: ${what}`,
+        percentile(each, 0.5),
+        unit,
+        each.map(Math.round).join(', '),
+      );
     const [ours = [], theirs = []] = values;
     const ratios = theirs.map((value, round) => (ours[round] ?? Number.NaN) / value);
     figures.add(`${shape}, ratio: ${what}`, percentile(ratios, 0.5), '×');

@@ -24,7 +24,10 @@ export interface Protocol {
 function protocol<Clients>(
   shapes: Readonly<Record<string, Shape<Clients>>>,
   usual: Protocol['usual'],
-  open: (system: System, load: Load) => (Clients & { close(): Promise<void> }) | Promise<Clients & { close(): Promise<void> }>,
+  open: (
+    system: System,
+    load: Load,
+  ) => (Clients & { close(): Promise<void> }) | Promise<Clients & { close(): Promise<void> }>,
 ): Protocol {
   return {
     shapes,

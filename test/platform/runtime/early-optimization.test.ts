@@ -14,7 +14,7 @@ it('sets only flags that the running V8 lists, and restores its defaults', () =>
 });
 
 it.each([
-  ['26.10.0', 4],
+  ['26.10.0', 2],
   ['99.0.0', 0],
 ])('has for Node %s so many flags: %i', (version, count) => {
   expect(optimizationFlags(version).eager).toHaveLength(count);
