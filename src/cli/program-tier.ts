@@ -10,6 +10,8 @@ const load = () => import('./commands/tier.ts');
 
 const HISTORY = 'which side of a fork to take: its id, or latest; repeatable';
 
+export const UNLINKED_HELP = 'take or skip the chunks of a lost index that may be of another history';
+
 function storeOptions(command: Command): Command {
   return s3Options(
     command.requiredOption('--from <location>', 'the store: a directory on this machine, or s3://BUCKET/PREFIX'),
@@ -64,6 +66,7 @@ function addRestoreCommand(tier: Command, on: On): void {
     )
     .option('--salvage', 'restore what is intact in a damaged store, and list the losses')
     .option('--skip-unreadable', 'with --salvage, also give up the objects that the store keeps refusing')
+    .option('--unlinked <choice>', `with --salvage, ${UNLINKED_HELP}`, choice('--unlinked', ['take', 'skip']))
     .option('--dry-run', 'check and report, but write nothing');
   examples(common(restore), [
     'tier restore orders --from /mnt/history',

@@ -32,7 +32,7 @@ import { addConnectionCommands } from './program-connection.ts';
 import { addRoutingCommands } from './program-routing.ts';
 import { addMirrorCommands } from './program-mirror.ts';
 import { addScheduleCommands } from './program-schedules.ts';
-import { addTierCommands } from './program-tier.ts';
+import { addTierCommands, UNLINKED_HELP } from './program-tier.ts';
 import { quotaCommands } from './program-quota.ts';
 import { schemaCommands } from './program-schemas.ts';
 
@@ -272,6 +272,7 @@ function partitionActions(partition: Command, on: (command: Command, work: Work)
       .argument('<index>', 'partition number', index),
   )
     .option('--accept-loss', 'leave gaps for those records; without it, only list them')
+    .option('--unlinked <choice>', UNLINKED_HELP, choice('--unlinked', ['take', 'skip']))
     .option(
       '--node <id>',
       'node whose replica to recover, if several have failed',

@@ -8140,6 +8140,9 @@ export namespace flotilla {
             /** TierRange startedAt. */
             startedAt: number;
 
+            /** TierRange digestSum. */
+            digestSum: number;
+
             /**
              * Encodes the specified TierRange message. Does not implicitly {@link flotilla.metadata.TierRange.verify|verify} messages.
              * @param message TierRange message or plain object to encode
@@ -8184,6 +8187,9 @@ export namespace flotilla {
 
                 /** TierRange startedAt */
                 startedAt?: (number|null);
+
+                /** TierRange digestSum */
+                digestSum?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

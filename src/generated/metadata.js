@@ -12138,6 +12138,7 @@ export const flotilla = $root.flotilla = (() => {
             TierRange.prototype.bytes = 0;
             TierRange.prototype.maxTimestamp = 0;
             TierRange.prototype.startedAt = 0;
+            TierRange.prototype.digestSum = 0;
             TierRange.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -12159,6 +12160,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 6, wireType 1 =*/49).double(message.maxTimestamp);
                 if (message.startedAt != null && $Object.hasOwnProperty.call(message, "startedAt") && (typeof message.startedAt === "object" ? message.startedAt.low || message.startedAt.high : message.startedAt !== 0))
                     writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.startedAt);
+                if (message.digestSum != null && $Object.hasOwnProperty.call(message, "digestSum") && (typeof message.digestSum === "object" ? message.digestSum.low || message.digestSum.high : message.digestSum !== 0))
+                    writer.uint32(/* id 8, wireType 0 =*/64).uint64(message.digestSum);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -12252,6 +12255,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.startedAt = value;
                             else
                                 delete message.startedAt;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.digestSum = value;
+                            else
+                                delete message.digestSum;
                             continue;
                         }
                     }

@@ -12,6 +12,7 @@ import type { BatchRun, ReadLimit, TimestampedOffset } from '../../storage/index
 import type { PartitionTier } from '../cluster/metadata/index.ts';
 import type { TierUnavailable } from './outcome.ts';
 import type { GapPlan } from './recovery/gap-planner.ts';
+import type { LossOptions } from './recovery/loss-outcome.ts';
 import type { AbortedTransaction } from './transactions/aborted-transaction.ts';
 import type { ImportWait } from './writes/partition-import.ts';
 
@@ -19,7 +20,7 @@ export interface TierHooks<Partition> {
   reader: TierReader<Partition> | null;
   maintenance: TierMaintenance<Partition> | null;
   /** Reads everything below the leader's local start. With `skipsVerify`, it only confirms what its last search found. */
-  findLoss: ((partition: Partition, skipsVerify: boolean) => Promise<StoreLoss>) | null;
+  findLoss: ((partition: Partition, options: LossOptions) => Promise<StoreLoss>) | null;
 }
 
 /** For tiered partitions that this node leads. */
@@ -33,6 +34,8 @@ export interface TierMaintenance<Partition> {
 export type StoreLoss =
   | { readonly kind: 'none' }
   | { readonly kind: 'unavailable'; readonly reason: string }
+  /** The operator must choose what becomes of chunks that may be of another history. */
+  | { readonly kind: 'unlinked'; readonly reason: string }
   /** `damage` names the first bad object. */
   | { readonly kind: 'lost'; readonly plan: GapPlan; readonly damage: string };
 

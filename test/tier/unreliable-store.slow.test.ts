@@ -223,3 +223,25 @@ it('takes a new store once no topic is tiered, and forgets the tiers of the old 
     await rig.until('forgotten', () => rig.cluster.image().tiers.retired.size === 0);
     expect(kinds(rig)).toEqual([]);
   }));
+
+it.each([
+  ['hang', 1],
+  ['hang', 20],
+  ['fail', 20],
+] as const)('writes that %s in one topic of %i partitions delay no upload of another', (kind, partitions) =>
+  withTier({ ...ONE, sizes: { tierUpload: 100_000 } }, async (rig) => {
+    await rig.topic({ 'remote.log.copy.disable': 'true' }, 'bad', { partitions });
+    await rig.topic();
+    for (let at = 0; at < partitions; at += 1) await rig.produce(at === 0 ? 30 : 1, 'bad', at);
+    const { tierId } = rig.tier('bad');
+    rig.store.fault = ({ operation, key }) => (operation === 'put' && key.startsWith(tierId) ? { kind } : null);
+    await rig.configure({ 'remote.log.copy.disable': 'false' }, 'bad');
+    for (let end = 2; end <= 12; end += 2) {
+      await rig.cluster.run(end * 2000);
+      await rig.produce(2);
+      await rig.until(`uploaded to ${end}`, () => rig.tier().tieredEnd === end, 1000);
+    }
+    rig.store.heal();
+    await rig.until('the other topic', () => rig.tier('bad').tieredEnd === 30, 200_000);
+  }),
+);

@@ -3,8 +3,11 @@
  *
  * The store also has indexes that the controller never recorded, and an unclean election may have contradicted them. The newest
  * index is therefore the one with the highest uploader's term, and then the highest offset at which its upload continued.
+ *
+ * Only that index and its links vouch for chunks. The log also has the best candidates for the other offsets, marked as unlinked.
  */
-import type { ObjectName, RangeIndex } from '../../tier/format/index.ts';
+import { describeUnlinked, UNLINKED_ADVICE } from '../../tier/format/index.ts';
+import type { ObjectName, RangeIndex, UnlinkedChoice } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { batchesIn } from '../batch-runs.ts';
 import type { ChunkedLog } from '../manifest.ts';
@@ -37,7 +40,7 @@ export interface ChainOptions {
   readonly noticedStart: number;
   /** Includes the records below the log start that the store still has. */
   readonly undelete?: boolean | undefined;
-  /** Also takes chunks whose index is lost. */
+  /** Also looks for chunks that no index lists. */
   readonly salvage?: boolean | undefined;
   /** Where a link is missing, goes by rank alone. The log is then only fit for finding conflicts. */
   readonly takesDisputed?: boolean;
@@ -54,8 +57,8 @@ const newestFirst = (a: IndexSummary, b: IndexSummary): number =>
   b.uploadedMs - a.uploadedMs ||
   (a.digest < b.digest ? -1 : 1);
 
-const unlinkedWarning = (end: number): string =>
-  `nothing links the offsets below ${end} to the later ones: after a rollback or a copy of the cluster, they may be another history's`;
+const unlinked = (chunk: StoredChunk): StoredChunk =>
+  chunk.absence === undefined ? { ...chunk, isUnlinked: true } : chunk;
 
 /** Newest first. */
 export function rankedIndexes(
@@ -68,6 +71,28 @@ export function rankedIndexes(
 
 export function readLog(survey: TierSurvey, partition: number, options: ChainOptions): Promise<TierLog> {
   return new Chain(survey, survey.partition(partition), options).read();
+}
+
+/** Applies the operator's choice. Without one, a log that has unlinked chunks is refused. */
+export function settleUnlinked(log: TierLog, where: string, choice: UnlinkedChoice | undefined): TierLog {
+  const found = log.chunks.filter(({ isUnlinked }) => isUnlinked === true);
+  if (found.length === 0) return log;
+  const problem = describeUnlinked(found);
+  if (choice === undefined)
+    throw new BackupError('damaged', `${where}: ${problem}`, `${UNLINKED_ADVICE}; either needs --salvage`);
+  const warnings = [...log.warnings, `${problem}; they are ${choice === 'take' ? 'restored' : 'left out'}`];
+  if (choice === 'take') {
+    // The chunks beyond the newest index end where no transaction is open.
+    const goesOn = found.some(({ end }) => end > (log.newest?.end ?? 0));
+    return { ...log, warnings, newest: log.newest && goesOn ? { ...log.newest, spanning: [] } : log.newest };
+  }
+  const chunks: StoredChunk[] = [];
+  for (const chunk of log.chunks) {
+    const joined = chunk.isUnlinked === true && chunks.at(-1)?.isUnlinked === true ? chunks.pop() : undefined;
+    const gap = { start: joined?.start ?? chunk.start, key: '', digest: '', bytes: 0, absence: problem };
+    chunks.push(chunk.isUnlinked === true ? { ...chunk, ...gap } : chunk);
+  }
+  return { ...log, warnings, chunks };
 }
 
 class Chain {
@@ -95,7 +120,7 @@ class Chain {
     const kept = await this.#withoutDeleted(described, logStart);
     const tail =
       newest === null || kept.length === 0 ? await this.#unindexedLog(logStart) : await this.#unindexedTail(newest);
-    const chunks = [...kept, ...tail, ...this.#beyond((tail.at(-1) ?? kept.at(-1))?.end ?? logStart)];
+    const chunks = [...kept, ...tail.map(unlinked), ...this.#beyond((tail.at(-1) ?? kept.at(-1))?.end ?? logStart)];
     const head = name === undefined || newest === null ? null : headOf(newest, name);
     const first = chunks[0]?.start ?? logStart;
     return {
@@ -103,7 +128,7 @@ class Chain {
       start: this.#options.undelete === true ? first : Math.max(first, logStart),
       end: chunks.at(-1)?.end ?? logStart,
       chunks,
-      newest: head !== null && tail.length > 0 ? { ...head, spanning: [] } : head,
+      newest: head,
       indexes: this.#used,
       terms: this.#terms.flat(),
       warnings: this.#warnings,
@@ -139,6 +164,7 @@ class Chain {
     const { undelete = false } = this.#options;
     const floor = undelete ? 0 : logStart;
     const parts = [storedChunks(newest)];
+    let lostEnd = 0;
     for (let index = newest; index.start > floor;) {
       const previous = index.previous === null ? null : await orDamage(this.#use(index.previous));
       if (previous !== null && !(previous instanceof BackupError)) {
@@ -147,22 +173,21 @@ class Chain {
         continue;
       }
       if (previous === null && !undelete) break;
+      if (previous !== null) lostEnd = Math.max(lostEnd, index.start);
       const boundary = previous === null ? await this.#extendToBatchStart(parts) : index.start;
       const cause = previous?.message ?? 'they were deleted before their upload';
       const older = await this.#olderThan(index);
       const chunks = older === null ? [] : storedChunks(older).filter(({ end }) => end <= boundary);
       const reached = chunks.at(-1)?.end ?? older?.start ?? (previous === null ? boundary : logStart);
-      if (previous !== null && reached === boundary && boundary > logStart)
-        this.#warnings.push(`another index describes the offsets below ${boundary}, because ${cause}`);
       const terms = [older?.terms.at(-1)?.term ?? 0, index.terms[0]?.term ?? Infinity] as const;
-      const between = await this.#withoutIndex({ start: reached, end: boundary, terms }, cause);
-      if (this.#options.salvage === true && previous !== null && chunks.length > 0 && between[0]?.absence !== undefined)
-        this.#warnings.push(unlinkedWarning(reached));
-      parts.push(between, chunks);
+      parts.push((await this.#withoutIndex({ start: reached, end: boundary, terms }, cause)).map(unlinked), chunks);
       if (older === null) break;
       index = older;
     }
-    return parts.toReversed().flat();
+    return parts
+      .toReversed()
+      .flat()
+      .map((chunk) => (chunk.end <= lostEnd ? unlinked(chunk) : chunk));
   }
 
   #chunksIn(span: UnindexedSpan): Promise<Unindexed> {
@@ -170,18 +195,7 @@ class Chain {
   }
 
   async #findUnindexed(span: UnindexedSpan): Promise<readonly FoundChunk[]> {
-    if (this.#options.salvage !== true) return [];
-    const { chunks, disputed } = await this.#chunksIn(span);
-    if (disputed.size === 0) return chunks;
-    // A range of this history begins at the end of the span, so an index that reaches across it settles the dispute.
-    const [{ source }, partition] = [this.#survey, this.#partition];
-    const foreign = new Set<string>();
-    for (const name of partition.indexes.filter(({ start, end }) => start < span.end && end > span.end))
-      for (const { digest } of (await readIndex(source, partition, name)).chunks)
-        if (disputed.has(digest)) foreign.add(digest);
-    if (foreign.size === 0) return chunks;
-    const rest = partition.chunks.filter(({ digest }) => !foreign.has(digest));
-    return (await findUnindexed(source, partition, rest, span)).chunks;
+    return this.#options.salvage === true ? (await this.#chunksIn(span)).chunks : [];
   }
 
   async #withoutIndex(span: UnindexedSpan, cause: string): Promise<readonly StoredChunk[]> {
@@ -210,17 +224,9 @@ class Chain {
     return chunks.length === 0 ? [] : [...this.#absent(logStart, start, 'no index or chunk holds them'), ...chunks];
   }
 
-  /**
-   * Takes the place of a lost index: the one that has replaced it, or else the newest that reaches less far. No link vouches for it,
-   * so it is passed over if other chunks dispute its records.
-   */
-  async #olderThan({ start, uploaderTerm, terms, previous, uploadedMs }: RangeIndex): Promise<RangeIndex | null> {
-    // A replacement is written after the link to what it replaces.
-    const mayStandIn = (each: IndexSummary): boolean =>
-      previous === null || each.end < start || each.uploadedMs > uploadedMs;
-    const older = this.#candidates.filter(
-      (each) => each.start < start && each.uploaderTerm <= uploaderTerm && mayStandIn(each),
-    );
+  /** Stands in for a lost index: one that ends where it did, or else the newest before it, unless other chunks dispute its records. */
+  async #olderThan({ start, uploaderTerm, terms }: RangeIndex): Promise<RangeIndex | null> {
+    const older = this.#candidates.filter((each) => each.start < start && each.uploaderTerm <= uploaderTerm);
     const searches = new Map<number, Promise<Unindexed>>();
     for (const name of new Set([...older.filter(({ end }) => end === start), ...older])) {
       if (this.#options.takesDisputed === true) return this.#use(name);

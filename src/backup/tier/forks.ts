@@ -8,7 +8,7 @@ import type { History, PartitionObjects, Relation, TierPlace } from '../../tier/
 import { BackupError } from '../backup-error.ts';
 import { rankedIndexes, readLog } from './chain.ts';
 import type { ChainOptions, NewestIndex, TierLog } from './chain.ts';
-import { orDamage, readChunk, readIndex } from './objects.ts';
+import { isLinked, orDamage, readChunk, readIndex } from './objects.ts';
 import type { TierSource } from './objects.ts';
 import type { IndexSummary, TierSurvey } from './survey.ts';
 
@@ -133,7 +133,7 @@ class Judge {
   async #forksBelow(side: Found, index: IndexSummary): Promise<boolean> {
     const whole = await this.#withDeleted(side);
     // Below a missing link, the chunks may be those of the other side.
-    const linked = whole.chunks.slice(whole.chunks.findLastIndex(({ absence }) => absence !== undefined) + 1);
+    const linked = whole.chunks.slice(whole.chunks.findLastIndex((chunk) => !isLinked(chunk)) + 1);
     const chunk = linked.find(({ end }) => end >= index.end);
     if (chunk?.digest === index.lastChunk) return false;
     if (chunk === undefined || chunk.start >= index.end) return index.uploadedMs > (side.log.newest?.uploadedMs ?? 0);

@@ -23,6 +23,8 @@ export interface StoredChunk extends TierChunk {
   readonly logStart: number;
   /** Set if this stands for offsets that no index describes. It says why. */
   readonly absence?: string;
+  /** No link leads to it from the newest index, so it may be of another history. */
+  readonly isUnlinked?: true;
 }
 
 const SALVAGE_ADVICE = 'put back a copy of the object, or restore everything else with --salvage';
@@ -32,6 +34,8 @@ const SKIP_ADVICE = 'to give up its records, restore with --salvage --skip-unrea
 export const UNREADABLE = 'an object stays unreadable';
 
 export const orDamage = <T>(work: Promise<T>): Promise<T | BackupError> => orFailure(work, ['damaged', 'missing']);
+
+export const isLinked = ({ absence, isUnlinked }: StoredChunk): boolean => absence === undefined && isUnlinked !== true;
 
 export function storedChunks(index: RangeIndex): readonly StoredChunk[] {
   const place = { tierId: index.tierId, partition: index.partition };

@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { REMOTE_STORAGE, topicConfigDefinition } from '../../cluster/metadata/index.ts';
 import { digestOf, NOTICE_MS, noticedTier } from '../../tier/format/index.ts';
-import type { IndexedTopic, NoticedTier, StoredNotice } from '../../tier/format/index.ts';
+import type { IndexedTopic, NoticedTier, StoredNotice, UnlinkedChoice } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { totalBytes } from '../manifest.ts';
 import { fitConfigs, newName, refuseExcessReplicas, refuseExisting, TIER_RESTORE_PREFIX } from '../restore/plan.ts';
@@ -11,6 +11,7 @@ import type { TargetCluster } from '../restore/target-cluster.ts';
 import { fitTiering, tieringWarnings } from '../restore/tiering.ts';
 import { forEachLimited } from '../workers.ts';
 import { chooseTier, READS_AT_ONCE, storeNotices } from './catalog.ts';
+import { settleUnlinked } from './chain.ts';
 import type { TierLog } from './chain.ts';
 import { chosenSide, describeFork, LATEST, readHistories, refuseUnusedChoices } from './forks.ts';
 import type { ForkSide } from './forks.ts';
@@ -27,6 +28,8 @@ export interface TierSelection extends Pick<RestoreSelection, 'renameTo' | 'repl
   /** `topic` restores a deleted tier. `records` also restores what the store still has below the log start. */
   readonly undelete?: 'topic' | 'records' | undefined;
   readonly salvage?: boolean | undefined;
+  /** For a salvage: what becomes of the chunks that a lost index has left without a link. */
+  readonly unlinked?: UnlinkedChoice | undefined;
 }
 
 export interface TierPlan {
@@ -130,7 +133,7 @@ function deletionDeadline(
 
 /** A partition may have no upload, and the topic may have grown since another's last one. */
 async function readLogs(
-  { topic, undelete, salvage, histories = [] }: Options,
+  { topic, undelete, salvage, unlinked, histories = [] }: Options,
   survey: TierSurvey,
   noticed: NoticedTier | null,
   untilMs: number,
@@ -159,7 +162,10 @@ async function readLogs(
   if (count > PARTITIONS_MAX) throw new BackupError('damaged', `tier ${survey.tierId} claims ${count} partitions`);
   const indexes = Array.from({ length: count }, (_, partition) => partition);
   await forEachLimited(indexes, READS_AT_ONCE, read);
-  return { source: newest.topic, partitions: indexes.flatMap((partition) => logs.get(partition) ?? []), warnings };
+  const partitions = indexes
+    .flatMap((partition) => logs.get(partition) ?? [])
+    .map((log) => settleUnlinked(log, `${topic}-${log.index}`, unlinked));
+  return { source: newest.topic, partitions, warnings };
 }
 
 /** Never guesses, because either side may be the abandoned one. */
@@ -190,7 +196,11 @@ async function restoreDigest(options: Options, name: string, partitions: readonl
     const last = chunks.findLast(({ absence }) => absence === undefined);
     return last !== undefined && last.end > (newest?.end ?? 0) ? last.digest : (newest?.digest ?? []);
   });
-  const text = JSON.stringify([name, replicationFactor, [...configs], undelete === 'records', indexes]);
+  // Another choice would continue a log with other records.
+  const choice = partitions.some(({ chunks }) => chunks.some(({ isUnlinked }) => isUnlinked === true))
+    ? [options.unlinked]
+    : [];
+  const text = JSON.stringify([name, replicationFactor, [...configs], undelete === 'records', indexes, ...choice]);
   return (await digestOf(crypto, Buffer.from(text))).slice(0, 12);
 }
 

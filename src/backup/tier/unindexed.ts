@@ -1,6 +1,6 @@
 /** For a salvage: finds the chunks of offsets whose index is lost. Their keys give each end and digest, and their batches the rest. */
-import { chunkBatches, undisputedChunks, widestCover } from '../../tier/format/index.ts';
-import type { RangeIndex, TierPlace } from '../../tier/format/index.ts';
+import { chunkBatches, undisputedChunks } from '../../tier/format/index.ts';
+import type { RangeIndex, TierPlace, Undisputed } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { orDamage, readChunk } from './objects.ts';
 import type { StoredChunk, TierSource } from './objects.ts';
@@ -19,12 +19,7 @@ export interface FoundChunk extends StoredChunk {
 
 export type ListedChunk = Pick<StoredChunk, 'key' | 'end' | 'digest' | 'bytes'>;
 
-export interface Unindexed {
-  /** Ascending and without overlaps. */
-  readonly chunks: readonly FoundChunk[];
-  /** The digests of those that were left out, because they may be of another history. */
-  readonly disputed: ReadonlySet<string>;
-}
+export type Unindexed = Undisputed<FoundChunk>;
 
 export async function findUnindexed(
   source: TierSource,
@@ -48,9 +43,7 @@ export async function findUnindexed(
       leavesOpen: new Map(transactional.map(({ producerId, control }) => [producerId, !control])),
     });
   }
-  const { chunks } = await undisputedChunks(found, end, (chunk) => readChunk(source, chunk));
-  const digestsOf = (some: readonly FoundChunk[]): Set<string> => new Set(some.map(({ digest }) => digest));
-  return { chunks: widestCover(chunks), disputed: digestsOf(found).difference(digestsOf(chunks)) };
+  return undisputedChunks(found, end, (chunk) => readChunk(source, chunk));
 }
 
 /** The first of them that follow `newest` without a gap, up to an offset at which no transaction is open. */

@@ -1,5 +1,5 @@
 /** Reads every chunk and index that a restore or the cluster needs, and checks them down to the CRC of each batch. */
-import { indexKeys, noticedTier } from '../../tier/format/index.ts';
+import { describeUnlinked, indexKeys, noticedTier } from '../../tier/format/index.ts';
 import type { NoticedTier, ObjectName, TierPlace } from '../../tier/format/index.ts';
 import { BackupError } from '../backup-error.ts';
 import { totalBytes } from '../manifest.ts';
@@ -9,7 +9,7 @@ import type { NamedTier, TierChoice } from './catalog.ts';
 import type { TierLog } from './chain.ts';
 import { chosenSide, describeFork, keysOf, readHistories, refuseUnusedChoices } from './forks.ts';
 import type { ForkSide } from './forks.ts';
-import { orDamage, readCheckedChunk, readIndex, readIndexCopy, storedChunks, UNREADABLE } from './objects.ts';
+import { isLinked, orDamage, readCheckedChunk, readIndex, readIndexCopy, storedChunks, UNREADABLE } from './objects.ts';
 import type { StoredChunk, TierSource } from './objects.ts';
 import { TierSurvey } from './survey.ts';
 
@@ -172,8 +172,7 @@ async function checkFork(
   const text = describeFork(where, sides) + (own === undefined ? '' : `; the cluster's is ${own.id}`);
   (chosen === undefined ? check.forks : check.warnings).push(text);
   check.sides.push(...sides);
-  const isLinked = sides.every(({ log }) => log.chunks.every(({ absence }) => absence === undefined));
-  const needed = isLinked ? await recordedKeys(context, recorded) : null;
+  const needed = sides.every(({ log }) => log.chunks.every(isLinked)) ? await recordedKeys(context, recorded) : null;
   if (needed === null) check.warnings.push(`${where}: no keys are listed, because an index is lost or unreadable`);
   for (const side of sides) {
     const { id, log, newest } = side;
@@ -205,6 +204,8 @@ async function checkPartition(context: PartitionCheck, log: TierLog, recorded?: 
   const { check, where } = context;
   const ranges = (recorded?.ranges ?? []).map(({ end, indexDigest }) => ({ end, digest: indexDigest }));
   for (const text of log.warnings) check.warnings.push(`${where}: ${text}`);
+  const unlinked = log.chunks.filter(({ isUnlinked }) => isUnlinked === true);
+  if (unlinked.length > 0) check.problems.add(`${where}: ${describeUnlinked(unlinked)}`);
   for (const chunk of log.chunks) check.chunks.set(chunk.key || `${where} ${chunk.start}`, { chunk, where });
   const needed = log.indexes.filter(({ end }) => end > log.start);
   const indexes = new Map([...needed, ...ranges].map((each) => [each.digest, each]));

@@ -111,9 +111,12 @@ export async function recoverPartition(
   context: CliContext,
   topic: string,
   index: number,
-  options: { readonly acceptLoss?: boolean; readonly node?: number },
+  options: { readonly acceptLoss?: boolean; readonly node?: number; readonly unlinked?: 'take' | 'skip' },
 ): Promise<void> {
   const { access } = context;
+  if (options.unlinked === 'take' && options.acceptLoss !== true)
+    throw new CliError(EXIT.usage, '--unlinked take needs --accept-loss');
+  const choice = options.unlinked === undefined ? '' : `unlinked=${options.unlinked}`;
   await waitForChecks(context, topic, await requirePartition(context, topic, index));
   const known = await requirePartition(context, topic, index);
   const { node, acceptLoss = false } = options;
@@ -123,11 +126,17 @@ export async function recoverPartition(
       `node ${node} has no replica of ${topic}-${index}`,
       `its replicas are on nodes ${known.replicas.join(', ')}`,
     );
+  if (choice !== '' && known.leader === null)
+    throw new CliError(
+      EXIT.data,
+      `--unlinked needs a leader, and ${topic}-${index} has none`,
+      'recover without it first',
+    );
   const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}`;
   const { admin, unasked, loss } =
     known.leader === null
       ? await failedReplica(context, known, topic, node)
-      : await assess(context, known, topic, node);
+      : await assess(context, known, topic, node, choice);
   for (const each of unasked)
     context.note(`warning: the replica on node ${each} could not be asked, and may have a good copy`);
   if (!acceptLoss) {
@@ -143,7 +152,7 @@ export async function recoverPartition(
   }
   if (loss?.unproven !== undefined)
     context.note(`warning: restoring offsets that no batch list proves: ${unprovenOffsets(loss).join(', ')}`);
-  const query = loss === null ? '' : `?verify=false&unasked=${unasked.join()}`;
+  const query = loss === null ? '' : `?verify=false&unasked=${unasked.join()}${choice && `&${choice}`}`;
   const accepted = (await access.post(admin, `${path}/accept-loss${query}`, 'accept-loss').catch((error: unknown) => {
     // Unlike the assessment, this restores unproven batches, which may leave nothing to give up. So may a concurrent recovery.
     if (loss === null || reasonOf(error) !== 'no-loss')
@@ -179,13 +188,14 @@ async function assess(
   { index, leader }: KnownPartition,
   topic: string,
   wanted: number | undefined,
+  query: string,
 ): Promise<Assessed> {
   const { brokers } = await access.status();
   const admin = brokers.find(({ node }) => node === (wanted ?? leader))?.admin;
   if (admin === undefined)
     throw new CliError(EXIT.temporary, `node ${wanted ?? leader} is not registered`, 'retry later');
   try {
-    const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}/assess-loss`;
+    const path = `/v1/partitions/${encodeURIComponent(topic)}/${index}/assess-loss${query && `?${query}`}`;
     const loss = (await access.post(admin, path, 'assess-loss')) as LossAccepted;
     return { admin, unasked: loss.unasked, loss };
   } catch (error) {

@@ -24,7 +24,7 @@ interface StoreFlags extends S3Flags {
 }
 
 interface RestoreFlags
-  extends StoreFlags, Pick<TierRestoreOptions, 'replicationFactor' | 'undelete' | 'salvage' | 'dryRun'> {
+  extends StoreFlags, Pick<TierRestoreOptions, 'replicationFactor' | 'undelete' | 'salvage' | 'unlinked' | 'dryRun'> {
   readonly as?: string;
   readonly skipUnreadable?: boolean;
   readonly config?: readonly string[];
@@ -113,9 +113,10 @@ export async function tierVerify(
 }
 
 export async function tierRestore(context: CliContext, topic: string, flags: RestoreFlags): Promise<void> {
-  const { replicationFactor, undelete, salvage, dryRun = false } = flags;
+  const { replicationFactor, undelete, salvage, unlinked, dryRun = false } = flags;
   const { skipUnreadable: skipsUnreadable = false } = flags;
   if (skipsUnreadable && salvage !== true) throw new CliError(EXIT.usage, '--skip-unreadable needs --salvage');
+  if (unlinked !== undefined && salvage !== true) throw new CliError(EXIT.usage, '--unlinked needs --salvage');
   const configs = new Map(Object.entries(configValues(flags.config ?? [], '--config')));
   const [controls, bar] = [runControls(context), progressBar(context)];
   const report = await restoreTier({
@@ -129,6 +130,7 @@ export async function tierRestore(context: CliContext, topic: string, flags: Res
     configs,
     undelete,
     salvage,
+    unlinked,
     dryRun,
     onWarning: (text) => controls.notice(`warning: ${text}`),
     onProgress: bar.update,

@@ -121,7 +121,7 @@ export const STATE_KINDS = {
     label: 'ranges of tiered topics',
     share: 0.1,
     // On every node. `partition`: also a retired tier. `entry`: a range, the start of a term, or a spanning transaction.
-    costs: { partition: 600, entry: 240 },
+    costs: { partition: 600, entry: 270 },
     remedy: 'shorten the retention of tiered topics, raise their segment.ms',
   },
   connections: {

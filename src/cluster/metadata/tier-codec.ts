@@ -42,6 +42,7 @@ function readPartition(message: PartitionMessage): PartitionFields {
       bytes: each.bytes ?? 0,
       maxTimestamp: each.maxTimestamp ?? 0,
       startedAt: each.startedAt ?? 0,
+      ...(each.digestSum ? { digestSum: each.digestSum } : {}),
     })),
     terms: (message.terms ?? []).map(({ term, start }) => ({ term: term ?? 0, start: start ?? 0 })),
     spanning: (message.spanning ?? []).map((each) => ({

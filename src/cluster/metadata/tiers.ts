@@ -25,6 +25,8 @@ export interface TierRange {
   readonly maxTimestamp: number;
   /** Wall time of its first upload. */
   readonly startedAt: number;
+  /** Identifies its chunks if the index is lost. Absent if it was uploaded below feature level 10. */
+  readonly digestSum?: number;
 }
 
 /** The records from `start` up to the next entry's start have `term`. */

@@ -194,9 +194,10 @@ export class GapRecovery {
     const { self, hosting } = this.#ports;
     const { findLoss } = hosting.tierHooks;
     if (request.skipsStore === true || partition.firstOffset >= partition.localStart) return noLoss(self.node);
-    const found = findLoss === null ? NO_ENGINE : await findLoss(partition, request.skipsVerify === true);
+    const found = findLoss === null ? NO_ENGINE : await findLoss(partition, request);
     if (partition.leading?.term !== term) return changed();
     if (found.kind === 'none') return noLoss(self.node);
+    if (found.kind === 'unlinked') return refused(409, found.reason);
     if (found.kind !== 'lost') return refused(503, `${found.reason}: nothing was given up, retry`);
     const loss = {
       ...describeLoss(self.node, partition, { holes: [], unasked: [] }, found.plan),

@@ -8,6 +8,8 @@ export interface LossOptions {
   readonly skipsVerify?: boolean;
   /** Leaves out the records that only the store of a tiered topic has. */
   readonly skipsStore?: boolean;
+  /** For chunks in that store whose lost index nothing replaces. `take` is a repair, so a dry run does it too. */
+  readonly unlinked?: 'take' | 'skip';
   /** Refuses if any other replica cannot be asked. */
   readonly unasked?: readonly number[];
   /** Refuses if damage outside these ranges would be given up. */

@@ -89,7 +89,7 @@ export const FeatureLevel = {
    *   the calls `letters-*` and `remove-finished`.
    * - Child jobs: the policy `bury`, the slot of its claims, and the calls `repair-*`.
    * - `timeoutMs` in `commit-append`, and the state memory that a node reports while its heap is nearly full.
-   * - Tiered storage: `isAfterOutage` in a partition's tier, and `lossTerm` in an index.
+   * - Tiered storage: `isAfterOutage` in a partition's tier, `digestSum` in its ranges, and `lossTerm` in an index.
    * - Previews: the calls `queues.linked-jobs` and `mirror.copies-group`.
    */
   V10: 10,

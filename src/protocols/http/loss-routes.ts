@@ -31,7 +31,10 @@ function optionsOf(query: URLSearchParams): LossOptions | string {
   const [verify, unasked] = [query.get('verify') ?? 'true', query.get('unasked')];
   if (verify !== 'true' && verify !== 'false') return 'verify must be true or false';
   if (unasked !== null && !NODE_LIST.test(unasked)) return 'unasked must be up to 1000 node ids, separated by commas';
+  const unlinked = query.get('unlinked');
+  if (unlinked !== null && unlinked !== 'take' && unlinked !== 'skip') return 'unlinked must be take or skip';
   return {
+    ...(unlinked !== null && { unlinked }),
     ...(verify === 'false' && { skipsVerify: true }),
     ...(unasked !== null && { unasked: unasked === '' ? [] : unasked.split(',').map(Number) }),
   };

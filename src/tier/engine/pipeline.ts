@@ -1,14 +1,14 @@
 /** Overlaps the transfers of chunks, within a limit that all partitions of a node share. */
-import type { Lane } from '../../platform/ports/index.ts';
 import { Interrupted } from './leadership.ts';
+import type { Turns } from './store/index.ts';
 
 export class Pipeline {
-  readonly #slots: Lane;
+  readonly #slots: Turns;
   readonly #signal: AbortSignal;
   readonly #tasks: Promise<void>[] = [];
   #failure: { readonly error: unknown } | null = null;
 
-  constructor(slots: Lane, signal: AbortSignal) {
+  constructor(slots: Turns, signal: AbortSignal) {
     this.#slots = slots;
     this.#signal = signal;
   }

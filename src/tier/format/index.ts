@@ -1,7 +1,6 @@
 /** The objects that tiered storage keeps in a store. The engine and the CLI share it. */
 export { CHUNK_BYTES_MAX, chunkBatches, widestCover } from './chunk.ts';
 export type { ChunkBatch, TierChunk } from './chunk.ts';
-export { undisputedChunks } from './disputes.ts';
 export { compareBatches, compareBefore, relationOf } from './histories.ts';
 export type { Comparison, Conflict, History, PartitionObjects, Relation } from './histories.ts';
 export { chunkKey, indexKeys, isDigest, offsetPrefix, parseKey, partitionPrefix, tierPrefix } from './keys.ts';
@@ -30,3 +29,5 @@ export {
   uploadTime,
 } from './range-index.ts';
 export type { IndexedAbort, IndexedOutcome, IndexedTerm, IndexedTopic, RangeIndex } from './range-index.ts';
+export { describeUnlinked, digestSum, runWithSum, undisputedChunks, UNLINKED_ADVICE } from './unlinked.ts';
+export type { Undisputed, UnlinkedChoice } from './unlinked.ts';

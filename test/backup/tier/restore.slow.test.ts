@@ -311,3 +311,25 @@ it('restores a topic ten times the size of the disk from its tier and from a bac
     }
     expect(rig.store.keys(tierId)).toEqual(keys);
   }));
+
+it('stops at the chunks that a lost index has left without a link, until they are taken or skipped', () =>
+  tell(ONE, async (stage) => {
+    const model = new ModelTier(stage.cluster.world);
+    const lost = model.upload({ end: 30, after: model.upload({ end: 10 }), newRange: true });
+    const newest = model.upload({ end: 50, after: model.upload({ end: 40, after: lost, newRange: true }) });
+    for (const key of [lost, newest].flatMap((each) => indexKeys(each, each))) model.store.objects.delete(key);
+    const from = (options: Partial<TierRestoreOptions>) => restore(stage, { configs: FOREVER, ...options }, LOCATION);
+    for (const salvage of [false, true])
+      await expect(from({ salvage })).rejects.toMatchObject({ next: expect.stringContaining('--unlinked take') });
+    expect((await from({ salvage: true, unlinked: 'take' })).losses).toEqual([]);
+    expect(offsetsOf(await committedRecords(stage, 't'))).toEqual(between(0, 50));
+    expect((await from({ salvage: true, unlinked: 'skip', renameTo: 'u' })).losses).toMatchObject([
+      {
+        missing: [
+          { first: 0, last: 29 },
+          { first: 40, last: 49 },
+        ],
+      },
+    ]);
+    expect(offsetsOf(await committedRecords(stage, 'u'))).toEqual(between(30, 40));
+  }));

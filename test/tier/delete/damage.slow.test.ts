@@ -184,7 +184,8 @@ it('withholds and lists the transactions whose outcome was lost with a chunk and
     const chunk = chunkOf(rig, 20);
     for (const key of rig.store.keys(rig.tier().tierId))
       if (key.includes('.index') || key === chunk.key) rig.store.objects.delete(key);
-    const { withheld, gaps: planned } = (await preview(rig)).accepted;
+    expect(await preview(rig)).toMatchObject({ status: 409, error: expect.stringContaining('--unlinked take') });
+    const { withheld, gaps: planned } = (await recover(rig, { isDryRun: true, unlinked: 'take' })).accepted;
     expect([planned, withheld.length > 0]).toEqual([[{ firstOffset: chunk.start, endOffset: chunk.end }], true]);
     await accept(rig);
     const read = await rig.read();
@@ -214,7 +215,10 @@ it.each([
       const indexes = rig.store.keys(rig.tier().tierId).filter((key) => kind !== 'chunk' && key.includes('.index'));
       for (const key of [chunk.key, ...indexes]) rig.store.objects.delete(key);
       const lost = { start: chunk.start, end: localStart };
-      expect((await preview(rig)).accepted.gaps).toEqual([{ firstOffset: lost.start, endOffset: lost.end }]);
+      const unlinked = kind === 'chunk' ? undefined : 'take';
+      expect((await recover(rig, { isDryRun: true, unlinked })).accepted.gaps).toEqual([
+        { firstOffset: lost.start, endOffset: lost.end },
+      ]);
       await rig.produce(30);
       await rounds(rig, 4);
       if (kind === 'chunk' || restarts) expect(rig.leader().localStart).toBe(localStart);
@@ -253,5 +257,18 @@ it('ends the problem of an idle partition when the chunk that holds the local st
     rig.store.objects.set(key, object);
     await rig.until('its end', () => kinds(rig).length === 0);
     expect(await rig.read()).toEqual(rig.expected(0, 32));
+  });
+});
+
+it('rebuilds the lost indexes of feature level 9 once the operator takes their chunks', async () => {
+  await withTier({ ...fast(1), settings: ['feature.level.initial=9'] }, async (rig) => {
+    await filled(rig);
+    const { ranges, tierId } = rig.tier();
+    for (const key of rig.store.keys(tierId)) if (key.includes('.index')) rig.store.objects.delete(key);
+    await rig.until('the problem', () => kinds(rig).includes('damaged-object'));
+    expect([await recover(rig, {}), rig.tier().ranges, gaps(rig)]).toMatchObject([{ status: 409 }, ranges, []]);
+    await recover(rig, { unlinked: 'take' });
+    await rounds(rig, 6);
+    expect([await rig.read(), gaps(rig), kinds(rig)]).toEqual([rig.expected(0, 30), [], []]);
   });
 });

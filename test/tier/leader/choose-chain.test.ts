@@ -33,10 +33,18 @@ it('prefers a rewritten range to a shorter version of it', () => {
   expect(chosen([upload(0, 10, 30, 2), upload(0, 0, 50, 1)])).toEqual(['0-50']);
 });
 
-it('takes the replacement of a lost index', () => {
-  const next = upload(50, 50, 70, 1, after(upload(0, 30, 50, 1)));
-  expect(chosen([upload(0, 0, 50, 1), next])).toEqual(['0-50', '50-70']);
-});
+it.each([
+  [50, 50, '0-0-50-1'],
+  [50, 40, '0-30-50-1'],
+  [30, 20, '0-30-50-1'],
+])(
+  'a lost index is replaced by one that ends at %i only if the log, which ends at %i, vouches for it',
+  (end, logEnd, digest) => {
+    const uploads = [upload(0, 0, end, 1), upload(50, 50, 70, 1, after(upload(0, 30, 50, 1)))];
+    const [best] = candidateChains(uploads as never, RECORDED as never, core('idle', logEnd) as never, 'rescue');
+    expect(best.ranges.map(({ indexDigest }) => indexDigest)).toEqual([digest, '50-50-70-1']);
+  },
+);
 
 it('begins at a log start that has passed the tiered end', () => {
   expect(chosen([upload(40, 40, 70, 1, { logStart: 40 })])).toEqual(['40-70']);

@@ -108,12 +108,17 @@ it.each([true, false])('a rescue ignores a history that was trimmed past the log
   expect(await values()).toBe('before before before current current');
 });
 
-it.each([false, true])(
-  "a lost index is not rebuilt from another history's chunks (last one left: %s)",
-  async (keepsLast) => {
+it.each([
+  [false, false],
+  [true, false],
+  [true, true],
+])(
+  "a lost index is not rebuilt from another history's chunks (last one left: %s, their index lost: %s)",
+  async (keepsLast, losesTheirs) => {
     const { disaster, cluster, rig, write, rollBack, kinds } = await start();
+    const common = new Set(rig.store.keys());
     await rollBack(async () => rig.untilUploaded(await write('abandon', 2)));
-    const early = new Set(rig.store.keys());
+    const early = new Set(rig.store.keys().filter((key) => !losesTheirs || common.has(key) || !key.includes('.index')));
     await rig.untilUploaded(await write('current', 2));
     const before = new Set(rig.store.keys());
     if (keepsLast) await rig.untilUploaded(await write('current', 1));
@@ -134,21 +139,40 @@ it.each([false, true])(
   },
 );
 
-it("an accepted loss takes none of another history's chunks that lie within a lost range", async () => {
+it.each([false, true])(
+  "an accepted loss takes none of another history's chunks (their index lost: %s)",
+  async (losesTheirs) => {
+    const { disaster, cluster, rig, write, rollBack, values } = await start();
+    const common = new Set(rig.store.keys());
+    await rollBack(async () => rig.untilUploaded(await write('abandoned', 2)));
+    const early = new Set(rig.store.keys().filter((key) => !losesTheirs || common.has(key) || !key.includes('.index')));
+    await rig.untilUploaded(await write('current', 6));
+    await setConfigs(rig, { 'local.retention.ms': '1', 'segment.ms': '100' });
+    await rig.until('the trim', () => rig.replicas().every(({ localStart }) => localStart === 9), 60_000);
+    for (const { node } of cluster.nodes()) await cluster.wait(node.options.store.checkpoint());
+    await disaster.stop();
+    for (const key of rig.store.keys()) if (!early.has(key)) rig.store.objects.delete(key);
+    await disaster.start(...NODES);
+    await write('later', 1);
+    const accept = (options) => cluster.wait(cluster.node(rig.leaderNode()).node.losses.accept('t', 0, options));
+    expect(await accept({})).toMatchObject({ status: 409, error: expect.stringContaining('--unlinked skip') });
+    const { accepted } = await accept({ unlinked: 'skip' });
+    expect(accepted.gaps).toEqual([{ firstOffset: 3, endOffset: 9 }]);
+    expect(await values()).toBe('before before before later');
+  },
+);
+
+it('a lost index is rebuilt from its own chunks beside those of another history whose index is lost too', async () => {
   const { disaster, cluster, rig, write, rollBack, values } = await start();
-  await rollBack(async () => rig.untilUploaded(await write('abandoned', 2)));
-  const early = new Set(rig.store.keys());
-  await rig.untilUploaded(await write('current', 6));
+  await rollBack(async () => rig.untilUploaded(await write('abandon', 2)));
+  await rig.untilUploaded(await write('current', 2));
   await setConfigs(rig, { 'local.retention.ms': '1', 'segment.ms': '100' });
-  await rig.until('the trim', () => rig.replicas().every(({ localStart }) => localStart === 9), 60_000);
+  await rig.until('the trim', () => rig.replicas().every(({ localStart }) => localStart === 5), 60_000);
   for (const { node } of cluster.nodes()) await cluster.wait(node.options.store.checkpoint());
   await disaster.stop();
-  for (const key of rig.store.keys()) if (!early.has(key)) rig.store.objects.delete(key);
+  for (const key of rig.store.keys()) if (key.includes('.index')) rig.store.objects.delete(key);
   await disaster.start(...NODES);
-  await write('later', 1);
-  const { accepted } = await cluster.wait(cluster.node(rig.leaderNode()).node.losses.accept('t', 0, {}));
-  expect(accepted.gaps).toEqual([{ firstOffset: 3, endOffset: 9 }]);
-  expect(await values()).toBe('before before before later');
+  expect(await values()).toBe('before before before current current');
 });
 
 it.each([false, true])('a rescue adds no abandoned records after all own were deleted (trimmed: %s)', async (trims) => {

@@ -72,7 +72,7 @@ it('bounds the requests to a store that hangs, keeps room for readers, and cance
   await wait(store.uploads.put('a', BYTES));
   sim.fault = ({ operation }) => (operation === 'put' ? { kind: 'hang' } : null);
   const cancel = new AbortController();
-  const puts = Promise.allSettled(Array.from({ length: 50 }, () => store.uploads.put('b', BYTES)));
+  const puts = Promise.allSettled(Array.from({ length: 50 }, (_, at) => store.uploads.put(`${at}/b`, BYTES)));
   const waiting = store.uploads.put('c', BYTES, { signal: cancel.signal });
   await world.runFor(1000);
   expect(sim.pending.get('node')?.calls).toBe(8);
@@ -102,7 +102,8 @@ it.each(['put', 'list', 'delete', 'get'] as const)('repeats a %s that fails thre
 it('sends fewer requests at once after timeouts, gives them longer, and recovers', async () => {
   const { world, sim, store, wait } = guarded();
   await wait(store.uploads.put('a', BYTES));
-  const putAll = (bytes: Buffer) => Promise.all(Array.from({ length: 8 }, () => store.uploads.put('b', bytes)));
+  const putAll = (bytes: Buffer) =>
+    Promise.all(Array.from({ length: 8 }, (_, at) => store.uploads.put(`${at}/b`, bytes)));
   // The default timeout of 1 MiB is 24 s.
   sim.fault = () => ({ kind: 'delay', afterMs: 30_000 });
   const slow = putAll(Buffer.alloc(1 << 20));

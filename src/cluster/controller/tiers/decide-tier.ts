@@ -95,6 +95,7 @@ const range = (): Shape =>
     bytes: is.natural,
     maxTimestamp: is.numeric,
     startedAt: is.natural,
+    digestSum: is.optional(is.natural),
   });
 const terms = (): Shape => is.list(is.object({ term: is.natural, start: is.natural }));
 const spanning = (): Shape =>

@@ -53,10 +53,12 @@ function* rankedChains(
     .filter((each) => scope !== 'own-log' || isInLog(each, core))
     .sort(newestFirst);
   const byDigest = new Map(uploads.map((each) => [each.range.indexDigest, each]));
+  // No link leads past a lost index, so only an upload that `ChainCheck` compares with the log may take its place.
+  const standIns = candidates.filter(({ range }) => core.log.start < range.end && range.end <= core.log.end);
   for (const best of candidates)
     for (const newest of new Set([candidates.find((each) => isRewriteOf(each, best)) ?? best, best])) {
       const logStart = Math.max(tier.logStart, scope === 'own-log' ? 0 : newest.logStart);
-      const chain = chainOf(newest, { byDigest, candidates, tier, logStart });
+      const chain = chainOf(newest, { byDigest, standIns, tier, logStart });
       if (chain === null) continue;
       const [uploaderTerm, spanning] = [best.uploaderTerm, newest.spanning];
       const terms = chain.flatMap((each) => each.terms);
@@ -91,21 +93,21 @@ function agreesWithLog({ uploaderTerm, range, terms }: Upload, core: CoreState):
 
 interface Search {
   readonly byDigest: ReadonlyMap<string, Upload>;
-  /** Newest first. */
-  readonly candidates: readonly Upload[];
+  /** For lost indexes. Newest first. */
+  readonly standIns: readonly Upload[];
   readonly tier: PartitionTier;
   readonly logStart: number;
 }
 
 /** Oldest first. Null if it does not join the recorded ranges. */
-function chainOf(newest: Upload, { byDigest, candidates, tier, logStart }: Search): readonly Upload[] | null {
+function chainOf(newest: Upload, { byDigest, standIns, tier, logStart }: Search): readonly Upload[] | null {
   const chain = [newest];
   let oldest = newest;
   while (oldest.range.base > Math.max(logStart, tier.tieredEnd)) {
     const { previous } = oldest;
     if (previous === null) return null;
-    const found = byDigest.get(previous.digest) ?? candidates.find(({ range }) => range.end === previous.end);
-    oldest = found ?? unreadable(previous, oldest, candidates, tier);
+    const found = byDigest.get(previous.digest) ?? standIns.find(({ range }) => range.end === previous.end);
+    oldest = found ?? unreadable(previous, oldest, standIns, tier);
     chain.push(oldest);
   }
   const { base } = oldest.range;
@@ -113,17 +115,18 @@ function chainOf(newest: Upload, { byDigest, candidates, tier, logStart }: Searc
 }
 
 /**
- * Stands for an index of which both copies are lost, from the end of the newest readable one before it. Readers wait there as at any
+ * Stands for an index of which both copies are lost, from the end of the newest stand-in before it. Readers wait there as at any
  * damaged object, and the later ranges are kept.
  */
-function unreadable(name: ObjectName, next: Upload, candidates: readonly Upload[], tier: PartitionTier): Upload {
-  const earlier = candidates.find(({ range }) => range.end < name.end);
+function unreadable(name: ObjectName, next: Upload, standIns: readonly Upload[], tier: PartitionTier): Upload {
+  const earlier = standIns.find(({ range }) => range.end < name.end);
   const base = earlier?.range.end ?? Math.max(tier.tieredEnd, Math.min(next.logStart, name.end - 1));
   const term = (earlier ?? tier).terms.at(-1)?.term ?? 0;
+  const { digestSum: _ofNext, ...guessed } = next.range;
   return {
     ...next,
     previous: earlier === undefined ? null : { end: base, digest: earlier.range.indexDigest },
     terms: [{ term, start: base }],
-    range: { ...next.range, base, end: name.end, indexDigest: name.digest, indexBytes: INDEX_BYTES_MAX, bytes: 0 },
+    range: { ...guessed, base, end: name.end, indexDigest: name.digest, indexBytes: INDEX_BYTES_MAX, bytes: 0 },
   };
 }

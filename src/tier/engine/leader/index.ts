@@ -109,7 +109,7 @@ export class TierAdoption implements TierPart {
     const { clock, crypto } = this.#context.host.options.ports;
     const source = { store: this.#context.store.checks, crypto };
     const check = new ChainCheck(partitionObjects(source, tier), partition, clock);
-    return { leaderTerm, uploads: new ListedUploads(source, tier), check };
+    return { leaderTerm, uploads: new ListedUploads(source, tier, () => this.#context.host.image()), check };
   }
 
   #scopeOf({ localStart }: Partition, tier: PartitionTier): Scope {

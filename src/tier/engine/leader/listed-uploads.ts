@@ -1,11 +1,12 @@
 /** Reads the indexes that the store has above a partition's tiered end. */
 import { forEachConcurrently } from '../../../../storage/index.ts';
-import type { TierRange } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage, TierRange } from '../../../cluster/metadata/index.ts';
 import { listPages } from '../../../platform/ports/index.ts';
 import type { ObjectStore } from '../../../platform/ports/index.ts';
-import { loadBothCopies, loadIndex, offsetPrefix, parseKey, partitionPrefix, rangeBytes } from '../../format/index.ts';
+import { loadBothCopies, loadIndex, offsetPrefix, parseKey, partitionPrefix } from '../../format/index.ts';
 import type { ObjectName, ObjectSource, RangeIndex, TierPlace } from '../../format/index.ts';
 import { putObject } from '../put.ts';
+import { rangeOf } from '../recorded-range.ts';
 import { indexNameOf } from '../upload/rewrite.ts';
 
 const DOWNLOADS_MAX = 4;
@@ -21,10 +22,12 @@ export interface Upload extends Pick<
 export class ListedUploads {
   readonly #source: ObjectSource & { readonly store: ObjectStore };
   readonly #place: TierPlace;
+  readonly #image: () => MetadataImage;
   /** By digest. An attempt that the store interrupts does not begin again. */
   readonly #loaded = new Map<string, Upload>();
 
-  constructor(source: ObjectSource & { readonly store: ObjectStore }, place: TierPlace) {
+  constructor(source: ObjectSource & { readonly store: ObjectStore }, place: TierPlace, image: () => MetadataImage) {
+    this.#image = image;
     this.#source = source;
     this.#place = place;
   }
@@ -65,16 +68,8 @@ export class ListedUploads {
     if (this.#loaded.has(name.digest)) return;
     const loaded = await loadIndex(this.#source, this.#place, name);
     if (loaded.kind !== 'loaded') return;
-    const { logStart, uploaderTerm, from, previous, terms, spanning, start, end, chunks, createdMs } = loaded.index;
-    const range = {
-      base: start,
-      end,
-      indexDigest: name.digest,
-      indexBytes: loaded.contents.length,
-      bytes: rangeBytes(loaded.index),
-      maxTimestamp: chunks.reduce((most, { maxTimestamp }) => Math.max(most, maxTimestamp), -1),
-      startedAt: createdMs,
-    };
+    const { logStart, uploaderTerm, from, previous, terms, spanning } = loaded.index;
+    const range = rangeOf(loaded.index, name.digest, loaded.contents.length, this.#image());
     this.#loaded.set(name.digest, { logStart, uploaderTerm, from, previous, terms, spanning, range });
   }
 }

@@ -7,20 +7,25 @@ import { batchesOf } from '../../../../storage/index.ts';
 import { GAP_OFFSETS_MAX, gapsOf, rangeAt, tierTermAt } from '../../../cluster/metadata/index.ts';
 import type { Gap, PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
 import { gapBatch, GapPlanner } from '../../../partition/index.ts';
-import type { Partition, StoreLoss } from '../../../partition/index.ts';
+import type { LossOptions, Partition, StoreLoss } from '../../../partition/index.ts';
 import { describeStoreError, isStoreError } from '../../../platform/ports/index.ts';
+import { UNLINKED_ADVICE } from '../../format/index.ts';
 import type { IndexedAbort } from '../../format/index.ts';
 import type { TierContext, TierPart } from '../context.ts';
 import { outsideGaps } from '../gaps.ts';
 import type { Span } from '../gaps.ts';
-import { lossTermOf } from '../leader/own-history.ts';
 import { Interrupted } from '../leadership.ts';
 import type { LedPartitions } from '../led-partitions.ts';
+import { chunkSearch } from '../upload/rewrite.ts';
+import type { ListableSource } from './range-chunks.ts';
+import { UnlinkedChunks } from './rebuild-index.ts';
 import { scanStore } from './store-scan.ts';
-import type { Piece, ScanSource } from './store-scan.ts';
+import type { Piece } from './store-scan.ts';
 
 const READ_BYTES = byteCount(1 << 20);
 const NONE = { kind: 'none' } as const;
+
+type Scan = (span: Span) => AsyncGenerator<Piece>;
 
 interface Assessment {
   readonly tierId: string;
@@ -32,22 +37,18 @@ interface Assessment {
 export class LossSearch implements TierPart {
   readonly #context: TierContext;
   readonly #uploads: Pick<LedPartitions, 'find'>;
-  readonly #source: ScanSource;
+  readonly #source: ListableSource;
   /** The last search that found a loss. */
   readonly #assessed = new WeakMap<Partition, Assessment>();
 
   constructor(context: TierContext, uploads: Pick<LedPartitions, 'find'>) {
     this.#context = context;
     this.#uploads = uploads;
-    const { clock, crypto } = context.host.options.ports;
-    this.#source = {
-      store: context.store.checks,
-      crypto,
-      clock,
-      lossTermOf: (partition) => lossTermOf(context.host.image(), partition),
-    };
-    context.host.hosting.tierHooks.findLoss = (partition, skipsVerify) =>
-      this.#find(partition, skipsVerify).catch((error: unknown) => {
+    this.#source = { store: context.store.checks, crypto: context.host.options.ports.crypto };
+    context.host.hosting.tierHooks.findLoss = (partition, options) =>
+      this.#find(partition, options).catch((error: unknown) => {
+        if (error instanceof UnlinkedChunks)
+          return { kind: 'unlinked', reason: `${error.message}: ${UNLINKED_ADVICE}` };
         if (error instanceof Interrupted) return { kind: 'unavailable', reason: error.message };
         if (!isStoreError(error)) throw error;
         return { kind: 'unavailable', reason: describeStoreError(error) };
@@ -58,22 +59,19 @@ export class LossSearch implements TierPart {
     this.#context.host.hosting.tierHooks.findLoss = null;
   }
 
-  async #find(partition: Partition, skipsVerify: boolean): Promise<StoreLoss> {
+  async #find(partition: Partition, { skipsVerify = false, unlinked }: LossOptions): Promise<StoreLoss> {
     const { tier } = partition;
     if (tier === null) return NONE;
     if (tier.needsListing) return { kind: 'unavailable', reason: 'the leader has yet to list the store' };
     const topic = this.#context.host.image().topicsById.get(tier.topicId);
+    const search = chunkSearch(this.#context, this.#source, tier, partition);
+    const scan: Scan = (span) => scanStore(search, span, unlinked);
     const known = this.#assessed.get(partition);
     if (skipsVerify && known?.tierId !== tier.tierId) return NONE;
-    if (
-      skipsVerify &&
-      known !== undefined &&
-      known.gaps === topic?.gaps &&
-      (await this.#areLost(partition, tier, known.lost))
-    )
+    if (skipsVerify && known !== undefined && known.gaps === topic?.gaps && (await this.#areLost(scan, known.lost)))
       return known.loss;
     const plan = new LossPlan(partition, tier);
-    await plan.read(this.#source, gapsOf(topic, tier.partition));
+    await plan.read(scan, gapsOf(topic, tier.partition));
     const loss = await plan.finish();
     this.#assessed.delete(partition);
     // The ranges after it follow, because their indexes name it.
@@ -93,9 +91,8 @@ export class LossSearch implements TierPart {
   }
 
   /** The operator may have restored an object since the preview. */
-  async #areLost(partition: Partition, tier: PartitionTier, spans: readonly Span[]): Promise<boolean> {
-    for (const span of spans)
-      for await (const { kind } of scanStore(this.#source, tier, span, partition)) if (kind === 'batches') return false;
+  async #areLost(scan: Scan, spans: readonly Span[]): Promise<boolean> {
+    for (const span of spans) for await (const { kind } of scan(span)) if (kind === 'batches') return false;
     return true;
   }
 }
@@ -126,13 +123,13 @@ class LossPlan {
     this.#planner = new GapPlanner(tier.partition);
   }
 
-  async read(source: ScanSource, gaps: readonly Gap[]): Promise<void> {
+  async read(scan: Scan, gaps: readonly Gap[]): Promise<void> {
     let at = this.#tier.logStart;
     for (const span of [...outsideGaps({ base: at, end: this.#localStart }, gaps), null]) {
       const accepted = gaps.filter(({ base, end }) => end > at && base < (span?.base ?? this.#localStart));
       this.#add({ kind: 'batches', batches: accepted.map((gap) => gapBatch(gap)) });
       if (span === null) break;
-      for await (const piece of scanStore(source, this.#tier, span, this.#partition)) this.#add(piece);
+      for await (const piece of scan(span)) this.#add(piece);
       at = span.end;
     }
   }

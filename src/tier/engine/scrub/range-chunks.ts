@@ -1,33 +1,47 @@
 /**
- * Finds the chunks of a range whose index is lost. Their keys give each end and digest, and their batches the rest. The store may
- * also have chunks of failed attempts, of deposed leaders and of another history.
+ * Finds the chunks of a range whose index is lost, by the rule in `format/unlinked.ts`. Their keys give each end and digest, and their
+ * batches the rest. The store may also have chunks of failed attempts, of deposed leaders and of another history.
  */
+import type { Clock } from '../../../../storage/index.ts';
 import { tierTermAt } from '../../../cluster/metadata/index.ts';
 import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
+import type { Partition } from '../../../partition/index.ts';
 import { listPages } from '../../../platform/ports/index.ts';
 import type { ObjectStore } from '../../../platform/ports/index.ts';
 import {
   CHUNK_BYTES_MAX,
   chunkBatches,
+  compareBatches,
   loadChunk,
-  loadIndex,
   offsetPrefix,
   parseKey,
   partitionPrefix,
-  rangeBytes,
+  runWithSum,
   undisputedChunks,
   widestCover,
 } from '../../format/index.ts';
 import type { ObjectName, ObjectSource, RangeIndex, TierChunk, TierKey } from '../../format/index.ts';
+import type { Span } from '../gaps.ts';
+import { localBatches, partitionObjects } from '../leader/own-history.ts';
 
 export type ListableSource = ObjectSource & { readonly store: Pick<ObjectStore, 'list'> };
 
+export interface ChunkSearch {
+  readonly source: ListableSource;
+  readonly clock: Clock;
+  readonly tier: PartitionTier;
+  /** Its leader. */
+  readonly partition: Partition;
+  /** Whether some of these records have been neither deleted nor given up. */
+  isNeeded(span: Span): boolean;
+}
+
 export interface RangeChunks {
-  /** They cover the range in order. Offsets that no object holds have a chunk for which {@link isHole} is true. */
+  /** They cover the range in order. Offsets without a linked chunk have one for which {@link isHole} is true. */
   readonly chunks: readonly TierChunk[];
-  /** Some of them may be of another history. */
-  readonly isDoubtful: boolean;
-  /** The other indexes that end in the range. */
+  /** They lie in those holes, and may have the only copy of records that are needed. Ascending by end. */
+  readonly unlinked: readonly TierChunk[];
+  /** The earlier indexes of the range. */
   readonly indexes: readonly ObjectName[];
 }
 
@@ -37,34 +51,47 @@ const LISTINGS = 2;
 const REWRITES_MAX = 100;
 const NO_DIGEST = '0'.repeat(64);
 
-/** What a repeated search does not download again. */
+/** What a repeated search does not download again, by digest. */
 interface Known {
-  /** By digest; null if one is not of this log. */
+  /** Null if the metadata contradicts it. */
   readonly chunks: Map<string, TierChunk | null>;
-  /** By digest, where each index starts. */
-  readonly starts: Map<string, number>;
-  /** By the digest of a chunk that some index lists, whether an index of this very range does. */
-  readonly isOwn: Map<string, boolean>;
+  /** Whether each is an earlier index of the range. */
+  readonly indexes: Map<string, boolean>;
+  /** The chunks that any of those indexes lists. */
+  readonly listed: Map<string, TierChunk>;
+  /** Those that an earlier index of the range lists, or that the local log vouches for. */
+  readonly linked: Set<string>;
 }
 
 const knownOf = new WeakMap<TierRange, Known>();
+const taken = new WeakSet<TierRange>();
 
 export const isHole = ({ digest }: TierChunk): boolean => digest === NO_DIGEST;
 
-/** Each leader begins a range of its own. Another history therefore never extends a range past the point where it forked. */
+/** The operator's choice. It holds on this node, until the range has a new index. */
+export function takeUnlinked(range: TierRange): void {
+  taken.add(range);
+}
+
 export function isIndexOf({ base, startedAt }: TierRange, { start, createdMs }: RangeIndex): boolean {
   return start === base && createdMs <= startedAt && startedAt < createdMs + REWRITES_MAX;
 }
 
-/** The offsets from `until` on are on disk. Rejects with a `StoreError`. */
-export async function findChunks(
-  source: ListableSource,
-  tier: PartitionTier,
-  range: TierRange,
-  until = Infinity,
-): Promise<RangeChunks> {
+/** A fork begins with a new term, so only a leader of release 0.9 can have extended the other side's range. */
+function isOfFirstUploader({ lossTerm, start, from, uploaderTerm, terms }: RangeIndex): boolean {
+  return lossTerm !== undefined || from === start || uploaderTerm === terms[0]?.term;
+}
+
+/** Rejects with a `StoreError`, or if the log cannot be read. */
+export async function findChunks(search: ChunkSearch, range: TierRange): Promise<RangeChunks> {
+  const { source, tier, partition } = search;
   const keys = await listRange(source, tier, range);
-  const known = knownOf.getOrInsert(range, { chunks: new Map(), starts: new Map(), isOwn: new Map() });
+  const known = knownOf.getOrInsert(range, {
+    chunks: new Map(),
+    indexes: new Map(),
+    listed: new Map(),
+    linked: new Set(),
+  });
   const found: TierChunk[] = [];
   for (const { end, digest } of keys.filter(({ kind }) => kind === 'chunk')) {
     const name = { start: range.base, end, digest, bytes: CHUNK_BYTES_MAX, maxTimestamp: -1 };
@@ -73,66 +100,85 @@ export async function findChunks(
     found.push(...[known.chunks.get(digest) ?? []].flat());
   }
   const indexes = keys.filter(({ kind }) => kind === 'index');
-  // A range that was adopted without its index has no size, and its start time is a guess.
-  if (range.bytes > 0) await readOwners(source, tier, range, known);
-  const candidates = found.filter(({ digest }) => known.isOwn.get(digest) !== false);
-  const own = await coverOf(source, tier, range, candidates);
-  if (candidates.length === found.length || !own.chunks.some((chunk) => isHole(chunk) && chunk.start < until))
-    return { ...own, indexes };
-  // A deposed leader may have uploaded the very chunks that are lacking. They are neither taken nor given up.
-  const { chunks } = await coverOf(source, tier, range, found);
-  return { ...own, isDoubtful: own.isDoubtful || (hasSize(chunks, range) && hasNewest(chunks, range)), indexes };
+  const digests = await linkedDigests(search, range, known, found, indexes);
+  // The first chunk stands for the deleted ones before it.
+  const usable = found
+    .filter(({ end }) => end > tier.logStart)
+    .map((chunk) => (chunk.start <= tier.logStart ? { ...chunk, start: range.base } : chunk));
+  const linked = widestCover(usable.filter(({ digest }) => digests.has(digest)));
+  const others = usable.filter(({ start, end }) => !linked.some((each) => each.start < end && start < each.end));
+  const unlinked = others.filter(({ start, end }) =>
+    search.isNeeded({ base: start, end: Math.min(end, partition.localStart) }),
+  );
+  if (!taken.has(range))
+    return {
+      chunks: withHoles(linked, range),
+      unlinked,
+      indexes: indexes.filter(({ digest }) => known.indexes.get(digest) === true),
+    };
+  const objects = partitionObjects(source, tier);
+  const { chunks } = await undisputedChunks(others, range.end, (chunk) => objects.chunk(chunk));
+  return {
+    chunks: withHoles(
+      [...linked, ...chunks].sort((a, b) => a.end - b.end),
+      range,
+    ),
+    unlinked: [],
+    indexes,
+  };
 }
 
-async function coverOf(
-  source: ObjectSource,
-  tier: PartitionTier,
+/** The whole run that the metadata's sum identifies. Without one, what earlier indexes and the local log vouch for. */
+async function linkedDigests(
+  search: ChunkSearch,
   range: TierRange,
+  known: Known,
   found: readonly TierChunk[],
-): Promise<Omit<RangeChunks, 'indexes'>> {
-  const { chunks: candidates, isTied } = await undisputedChunks(found, range.end, async (chunk) => {
-    const loaded = await loadChunk(source, tier, chunk);
-    return loaded.kind === 'loaded' ? loaded.contents : null;
-  });
-  const chunks = withHoles(widestCover(candidates), range);
-  // Only a whole range can be compared with the metadata. Among more candidates, some may hold gaps in place of records.
-  const isWhole = range.bytes > 0 && tier.logStart <= range.base && !chunks.some(isHole);
-  const addsUp = (candidates.length > chunks.length || hasSize(chunks, range)) && hasNewest(chunks, range);
-  return { chunks, isDoubtful: isTied || (isWhole && !addsUp) };
+  indexes: readonly ObjectName[],
+): Promise<ReadonlySet<string>> {
+  const { source, tier } = search;
+  const inLog = new Set<string>();
+  for (const chunk of found) if (await equalsLog(search, chunk)) inLog.add(chunk.digest);
+  for (const { end, digest } of indexes.filter((each) => !known.indexes.has(each.digest))) {
+    const index = await partitionObjects(source, tier).index({ end, digest });
+    if (index === null) continue;
+    // A range that was adopted without its index has no size, and its start time is a guess.
+    const isEarlier = range.bytes > 0 && isIndexOf(range, index) && isOfFirstUploader(index);
+    const count = isEarlier ? Infinity : index.chunks.findLastIndex((chunk) => inLog.has(chunk.digest)) + 1;
+    known.indexes.set(digest, isEarlier);
+    for (const chunk of index.chunks) known.listed.set(chunk.digest, chunk);
+    for (const chunk of index.chunks.slice(0, count)) known.linked.add(chunk.digest);
+  }
+  const start = Math.max(range.base, tier.logStart);
+  const run =
+    range.digestSum === undefined
+      ? []
+      : runWithSum([...found, ...known.listed.values()], start, range.end, range.digestSum);
+  return run.length > 0 ? new Set(run.map(({ digest }) => digest)) : known.linked.union(inLog);
 }
 
-const hasSize = (chunks: readonly TierChunk[], { bytes }: TierRange): boolean => rangeBytes({ chunks }) === bytes;
-const hasNewest = (chunks: readonly TierChunk[], range: TierRange): boolean =>
-  chunks.some(({ maxTimestamp }) => maxTimestamp === range.maxTimestamp);
+/** Whether the chunk holds the local start, and has the log's batches from there on. */
+async function equalsLog({ source, tier, partition, clock }: ChunkSearch, chunk: TierChunk): Promise<boolean> {
+  const { localStart } = partition;
+  if (chunk.start > localStart || chunk.end <= localStart) return false;
+  const stored = await partitionObjects(source, tier).chunk(chunk);
+  const first = await localBatches(partition, clock, localStart, 1);
+  const local = await localBatches(partition, clock, localStart, chunk.bytes);
+  if (stored === null || first === null || local === null) return false;
+  return first.length > 0 && stored.includes(first) && compareBatches(local, stored).kind === 'equal';
+}
 
-/** The indexes that end at or above `end`. The caller stops at the first that starts at {@link searchEnd}. */
+/** The indexes that end at or above `end`. */
 export async function* indexesFrom(source: ListableSource, tier: PartitionTier, end: number): AsyncGenerator<TierKey> {
   const call = { after: offsetPrefix(tier, end), signal: source.signal };
   for await (const { objects } of listPages(source.store, partitionPrefix(tier), call))
     yield* objects.flatMap(({ key }) => parseKey(key) ?? []).filter(({ kind }) => kind === 'index');
 }
 
-/** Another history's index may reach far into the range after this one. */
-export const searchEnd = ({ ranges }: PartitionTier, { end }: TierRange): number =>
-  ranges.find(({ base }) => base > end)?.base ?? Infinity;
-
-async function readOwners(source: ListableSource, tier: PartitionTier, range: TierRange, known: Known): Promise<void> {
-  for await (const { end, digest } of indexesFrom(source, tier, range.base + 1)) {
-    const loaded = known.starts.has(digest) ? null : await loadIndex(source, tier, { end, digest });
-    if (loaded?.kind === 'loaded') {
-      const isOwn = isIndexOf(range, loaded.index);
-      known.starts.set(digest, loaded.index.start);
-      for (const chunk of loaded.index.chunks.filter((each) => each.end > range.base && each.end <= range.end))
-        known.isOwn.set(chunk.digest, isOwn || known.isOwn.get(chunk.digest) === true);
-    }
-    if ((known.starts.get(digest) ?? 0) >= searchEnd(tier, range)) return;
-  }
-}
-
 /** Ascending by end. */
 async function listRange({ store, signal }: ListableSource, tier: PartitionTier, range: TierRange): Promise<TierKey[]> {
   const keys = new Map<string, TierKey>();
-  const call = { after: offsetPrefix(tier, Math.max(range.base, tier.logStart) + 1), signal };
+  const call = { after: offsetPrefix(tier, range.base + 1), signal };
   for (let left = LISTINGS; left > 0; left -= 1)
     for await (const { objects } of listPages(store, partitionPrefix(tier), call)) {
       const page = objects.flatMap(({ key }) => parseKey(key) ?? []);
@@ -150,8 +196,10 @@ function inspect(contents: Buffer, name: TierChunk, tier: PartitionTier, range: 
   const hasTerms = batches.every(({ header, end }) => (tierTermAt(tier, end - 1) ?? header.term) === header.term);
   // A range that was adopted without its index has no size, and its terms and timestamp are guesses.
   const fits = range.bytes === 0 || (hasTerms && maxTimestamp <= range.maxTimestamp);
-  const start = first <= Math.max(range.base, tier.logStart) ? range.base : first;
-  return fits && batches.at(-1)?.end === name.end ? { ...name, start, bytes: contents.length, maxTimestamp } : null;
+  const isWithin = (batches[0]?.end ?? 0) > range.base && batches.at(-1)?.end === name.end;
+  return fits && isWithin
+    ? { ...name, start: Math.max(first, range.base), bytes: contents.length, maxTimestamp }
+    : null;
 }
 
 function withHoles(chunks: readonly TierChunk[], { base, end }: TierRange): readonly TierChunk[] {

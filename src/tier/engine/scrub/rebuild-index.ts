@@ -1,19 +1,18 @@
 /** Derives from a range's chunks what its lost index said about terms and transactions. */
 import { Scheduler } from '../../../../storage/index.ts';
-import type { Clock } from '../../../../storage/index.ts';
 import { tierTermAt } from '../../../cluster/metadata/index.ts';
 import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
 import { producerEntryOf } from '../../../partition/index.ts';
-import type { Partition } from '../../../partition/index.ts';
-import { chunkBatches, relationOf } from '../../format/index.ts';
-import type { IndexedAbort, PartitionObjects, RangeIndex, TierChunk } from '../../format/index.ts';
-import { ledHistory, partitionObjects, recordedHistory } from '../leader/own-history.ts';
+import { chunkBatches, describeUnlinked } from '../../format/index.ts';
+import type { IndexedAbort, PartitionObjects, RangeIndex, TierChunk, UnlinkedChoice } from '../../format/index.ts';
+import { partitionObjects } from '../leader/own-history.ts';
 import { Interrupted } from '../leadership.ts';
+import { readLocal } from '../local-log.ts';
 import { markerOf, RangeDraft } from '../upload/range-draft.ts';
 import type { EarlierIndex, Marker, OpenTransaction } from '../upload/range-draft.ts';
 import type { DecidedTransaction } from '../upload/spanning.ts';
-import { findChunks, indexesFrom, isHole, searchEnd } from './range-chunks.ts';
-import type { ListableSource, RangeChunks } from './range-chunks.ts';
+import { findChunks, isHole, takeUnlinked } from './range-chunks.ts';
+import type { ChunkSearch, RangeChunks } from './range-chunks.ts';
 
 export interface RebuiltIndex extends EarlierIndex {
   readonly open: readonly OpenTransaction[];
@@ -23,58 +22,43 @@ export interface RebuiltIndex extends EarlierIndex {
 
 const nameOf = ({ end, indexDigest: digest }: TierRange) => ({ end, digest });
 
+const READ_BYTES = 1 << 20;
+
+/** The work stops, because only the operator can decide on these chunks. */
+export class UnlinkedChunks extends Interrupted {}
+
 /** Its methods reject with a `StoreError` or `Interrupted`. */
 export class IndexRebuild {
   /** The range's chunks, as far as those that begin below the local start. The disk has the rest. */
   readonly chunks: readonly TierChunk[];
-  readonly #source: ListableSource;
+  readonly #search: ChunkSearch;
   readonly #objects: PartitionObjects;
   readonly #tier: PartitionTier;
   readonly #range: TierRange;
   readonly #found: RangeChunks;
 
-  private constructor(
-    source: ListableSource,
-    tier: PartitionTier,
-    range: TierRange,
-    found: RangeChunks,
-    until: number,
-  ) {
-    this.#source = source;
-    this.#objects = partitionObjects(source, tier);
-    this.#tier = tier;
+  private constructor(search: ChunkSearch, range: TierRange, found: RangeChunks) {
+    const { localStart } = search.partition;
+    this.#search = search;
+    this.#objects = partitionObjects(search.source, search.tier);
+    this.#tier = search.tier;
     this.#range = range;
     this.#found = found;
     this.chunks = found.chunks
-      .filter(({ start }) => start < until)
-      .map((chunk) => (isHole(chunk) ? { ...chunk, end: Math.min(chunk.end, until) } : chunk));
+      .filter(({ start }) => start < localStart)
+      .map((chunk) => (isHole(chunk) ? { ...chunk, end: Math.min(chunk.end, localStart) } : chunk));
   }
 
-  static async of(
-    source: ListableSource,
-    tier: PartitionTier,
-    range: TierRange,
-    localStart: number,
-  ): Promise<IndexRebuild> {
-    return new IndexRebuild(source, tier, range, await findChunks(source, tier, range, localStart), localStart);
+  /** With `skip`, unlinked chunks count as lost. */
+  static async of(search: ChunkSearch, range: TierRange, choice?: UnlinkedChoice): Promise<IndexRebuild> {
+    if (choice === 'take') takeUnlinked(range);
+    const found = await findChunks(search, range);
+    if (found.unlinked.length > 0 && choice !== 'skip') throw new UnlinkedChunks(describeUnlinked(found.unlinked));
+    return new IndexRebuild(search, range, found);
   }
 
-  /** Whether some of the chunks may be of another history. The last one is, if an upload of such a history lists it. */
-  async isDoubtful(partition: Partition, clock: Clock, lossTerm: number): Promise<boolean> {
-    const last = this.chunks.findLast((chunk) => !isHole(chunk));
-    if (this.#found.isDoubtful || last === undefined) return this.#found.isDoubtful;
-    const [objects, tier] = [this.#objects, this.#tier];
-    const own = ledHistory(recordedHistory(objects, tier), partition, clock);
-    for await (const key of indexesFrom(this.#source, tier, last.end)) {
-      const index = await objects.index(key);
-      if (index !== null && index.start >= searchEnd(tier, this.#range)) return false;
-      if (index?.chunks.some(({ digest }) => digest === last.digest) !== true) continue;
-      if ((await relationOf(objects, own, index, lossTerm)) !== 'within') return true;
-    }
-    return false;
-  }
-
-  async derive(clock: Clock): Promise<RebuiltIndex> {
+  async derive(): Promise<RebuiltIndex> {
+    const { clock } = this.#search;
     const { base } = this.#range;
     const before = this.#tier.ranges.find(({ end }) => end === base);
     const previous = before === undefined ? null : await this.#objects.index(nameOf(before));
@@ -103,8 +87,12 @@ export class IndexRebuild {
     for (const range of ranges.filter(({ base }) => base >= this.#range.end)) {
       if (undecided().length === 0) break;
       const index = await this.#objects.index(nameOf(range));
-      for (const chunk of (index ?? (await findChunks(this.#source, this.#tier, range))).chunks) {
+      for (const chunk of (index ?? (await IndexRebuild.of(this.#search, range)).#found).chunks) {
         if (undecided().length === 0) break;
+        if (isHole(chunk) && chunk.start >= this.#search.partition.localStart) {
+          await this.#noteLocalMarkers(chunk, markers, undecided);
+          continue;
+        }
         const contents = isHole(chunk) ? null : await this.#objects.chunk(chunk);
         if (contents !== null) noteMarkers(contents, markers);
         else
@@ -119,6 +107,20 @@ export class IndexRebuild {
       const marker = markers.get(producerId) ?? { markerOffset: tieredEnd, committed };
       return { producerId, producerEpoch, firstOffset, markerOffset: marker.markerOffset, committed: marker.committed };
     });
+  }
+
+  async #noteLocalMarkers(
+    { start, end }: TierChunk,
+    markers: Map<number, Marker>,
+    undecided: () => readonly OpenTransaction[],
+  ): Promise<void> {
+    const { partition, clock } = this.#search;
+    for (let from = start; from < end && undecided().length > 0;) {
+      const run = await readLocal(partition, clock, { from, end, bytes: READ_BYTES });
+      if (run.end === from) throw new Interrupted(`the log has no whole batch between offsets ${from} and ${end}`);
+      noteMarkers(run.contents, markers);
+      from = run.end;
+    }
   }
 
   /** An earlier index of the range that lists the chunk. It knows the outcome of each transaction that is open at its end. */

@@ -1,20 +1,14 @@
 /** Reads a span of a partition from the store, and names the offsets that no object holds. */
-import type { Clock } from '../../../../storage/index.ts';
 import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
-import type { Partition } from '../../../partition/index.ts';
 import { chunkBatches, loadChunk, loadIndex } from '../../format/index.ts';
-import type { IndexedAbort, ObjectSource, TierChunk } from '../../format/index.ts';
+import type { IndexedAbort, ObjectSource, TierChunk, UnlinkedChoice } from '../../format/index.ts';
 import type { Span } from '../gaps.ts';
-import { Interrupted } from '../leadership.ts';
 import { indexNameOf } from '../upload/rewrite.ts';
 import { isHole } from './range-chunks.ts';
-import type { ListableSource } from './range-chunks.ts';
+import type { ChunkSearch } from './range-chunks.ts';
 import { IndexRebuild } from './rebuild-index.ts';
-import type { RebuiltIndex } from './rebuild-index.ts';
 
 const PARALLEL_DOWNLOADS = 4;
-
-export type ScanSource = ListableSource & { readonly clock: Clock; lossTermOf(partition: Partition): number };
 
 export type Piece =
   /** Before the other pieces of a range. They then follow from its chunks, and `unknown` lists the outcomes that those lack. */
@@ -30,17 +24,15 @@ export type Piece =
   | ({ readonly kind: 'lost'; readonly reason: string; readonly objectEnd: number } & Span);
 
 /** In the order of the log. `span` ends at most at the local start. Fails with a `StoreError` or `Interrupted`. */
-export async function* scanStore(
-  source: ScanSource,
-  tier: PartitionTier,
-  span: Span,
-  partition: Partition,
-): AsyncGenerator<Piece> {
+export async function* scanStore(search: ChunkSearch, span: Span, choice?: UnlinkedChoice): AsyncGenerator<Piece> {
+  const { source, tier } = search;
   for (const range of tier.ranges) {
     if (range.end <= span.base || range.base >= span.end) continue;
     const loaded = await loadIndex(source, tier, indexNameOf(range));
     const index =
-      loaded.kind === 'loaded' ? { ...loaded.index, unknown: [] } : await rebuilt(source, tier, range, partition);
+      loaded.kind === 'loaded'
+        ? { ...loaded.index, unknown: [] }
+        : await (await IndexRebuild.of(search, range, choice)).derive();
     if (loaded.kind !== 'loaded') yield { kind: 'index-lost', range, reason: loaded.reason, unknown: index.unknown };
     yield { kind: 'index', aborted: index.aborted };
     const chunks = index.chunks.filter(({ start, end }) => end > span.base && start < span.end);
@@ -51,24 +43,13 @@ export async function* scanStore(
   }
 }
 
-async function rebuilt(
-  source: ScanSource,
-  tier: PartitionTier,
-  range: TierRange,
-  partition: Partition,
-): Promise<RebuiltIndex> {
-  const rebuild = await IndexRebuild.of(source, tier, range, partition.localStart);
-  if (!(await rebuild.isDoubtful(partition, source.clock, source.lossTermOf(partition))))
-    return rebuild.derive(source.clock);
-  throw new Interrupted(
-    `the index of offsets ${range.base} to ${range.end - 1} is lost, and chunks of another history have those offsets; ` +
-      "put the index back, remove the other history's objects, or trim the topic past them",
-  );
-}
-
 async function readChunk(source: ObjectSource, tier: PartitionTier, chunk: TierChunk, span: Span): Promise<Piece> {
   if (isHole(chunk))
-    return lost(span, chunk, `no chunk holds offsets ${chunk.start} to ${chunk.end - 1}, and their index is lost`);
+    return lost(
+      span,
+      chunk,
+      `no linked chunk holds offsets ${chunk.start} to ${chunk.end - 1}, and their index is lost`,
+    );
   const loaded = await loadChunk(source, tier, chunk);
   if (loaded.kind !== 'loaded') return lost(span, chunk, loaded.reason);
   const batches = [...chunkBatches(loaded.contents)]

@@ -48,7 +48,7 @@ export class GuardedStore {
     this.#options = options;
     const ports = { clock: options.ports.clock, random: options.ports.random.fork('store backoff') };
     this.reads = this.#through(new StoreLane(ports, 16, 'by-key'));
-    this.uploads = this.#through(new StoreLane(ports, 8), options.reserveBytes);
+    this.uploads = this.#through(new StoreLane(ports, 8, 'by-tier'), options.reserveBytes);
     this.checks = this.#through(new StoreLane(ports, 8));
     this.background = this.#through(new StoreLane(ports, 4));
   }

@@ -4,9 +4,8 @@ import { LogFailed, Scheduler } from '../../../../storage/index.ts';
 import { topicReplicationFactor } from '../../../cluster/metadata/index.ts';
 import type { TierRange } from '../../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { Lane } from '../../../platform/ports/index.ts';
 import type { StoreCall } from '../../../platform/ports/index.ts';
-import { chunkKey, digestOf, encodeIndex, indexKeys, rangeBytes } from '../../format/index.ts';
+import { chunkKey, digestOf, encodeIndex, indexKeys } from '../../format/index.ts';
 import type { IndexedTopic, RangeIndex, TierChunk } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
 import { lossTermOf } from '../leader/own-history.ts';
@@ -15,7 +14,9 @@ import type { Leadership } from '../leadership.ts';
 import { readLocal } from '../local-log.ts';
 import { Pipeline } from '../pipeline.ts';
 import { putObject } from '../put.ts';
+import { rangeOf } from '../recorded-range.ts';
 import type { TierSizes } from '../sizes.ts';
+import { SharedLane } from '../store/index.ts';
 import { readGivenUp } from './given-up.ts';
 import { RangeDraft } from './range-draft.ts';
 import type { EarlierIndex, OpenTransaction } from './range-draft.ts';
@@ -57,16 +58,17 @@ export interface WrittenRange {
 export class RangeWriter {
   readonly #context: TierContext;
   readonly #sizes: TierSizes;
-  readonly #slots: Lane;
+  readonly #slots: SharedLane;
 
   constructor(context: TierContext, sizes: TierSizes) {
     this.#context = context;
     this.#sizes = sizes;
-    this.#slots = new Lane(sizes.uploadedChunks);
+    this.#slots = new SharedLane(sizes.uploadedChunks);
   }
 
   async write(led: Leadership, plan: UploadPlan): Promise<WrittenRange> {
-    const { clock, crypto } = this.#context.host.options.ports;
+    const { host } = this.#context;
+    const { clock, crypto } = host.options.ports;
     const from = plan.earlier?.end ?? plan.base;
     const draft = new RangeDraft(from, plan.earlier, plan.open);
     const added = await this.#writeChunks(led, plan, draft);
@@ -80,11 +82,11 @@ export class RangeWriter {
     await Promise.all(
       keys.map((key) => putObject(this.#context.store.uploads, { key, digest, contents }, led.signal, plan.onExpiry)),
     );
-    return { index, range: rangeOf(index, digest, contents.length), spanning };
+    return { index, range: rangeOf(index, digest, contents.length, host.image()), spanning };
   }
 
   async #writeChunks(led: Leadership, plan: UploadPlan, draft: RangeDraft): Promise<readonly TierChunk[]> {
-    const pipeline = new Pipeline(this.#slots, led.signal);
+    const pipeline = new Pipeline(this.#slots.of(led.place.tierId), led.signal);
     const chunks: TierChunk[] = [];
     const { clock } = this.#context.host.options.ports;
     const deadline = clock.now() + STARTING_MS;
@@ -194,10 +196,4 @@ export class RangeWriter {
 
 interface ReadChunk extends Pick<TierChunk, 'start' | 'end' | 'maxTimestamp'> {
   readonly contents: Buffer;
-}
-
-function rangeOf(index: RangeIndex, indexDigest: string, indexBytes: number): TierRange {
-  const maxTimestamp = index.chunks.reduce((most, chunk) => Math.max(most, chunk.maxTimestamp), -1);
-  const { start: base, end, createdMs: startedAt } = index;
-  return { base, end, indexDigest, indexBytes, bytes: rangeBytes(index), maxTimestamp, startedAt };
 }

@@ -3,16 +3,17 @@
  * supply what lies below the local start, and the disk the rest.
  */
 import { tierTermAt } from '../../../cluster/metadata/index.ts';
-import type { TierRange } from '../../../cluster/metadata/index.ts';
+import type { PartitionTier, TierRange } from '../../../cluster/metadata/index.ts';
+import type { Partition } from '../../../partition/index.ts';
 import { chunkAt, compareBefore, loadChunk, loadIndex } from '../../format/index.ts';
 import type { IndexName, RangeIndex, TierChunk } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
 import { isNeeded } from '../gaps.ts';
-import { ledHistory, lossTermOf, partitionObjects, recordedHistory } from '../leader/own-history.ts';
+import { ledHistory, partitionObjects, recordedHistory } from '../leader/own-history.ts';
 import type { Leadership } from '../leadership.ts';
 import { indexesFrom, isHole, isIndexOf } from '../scrub/range-chunks.ts';
-import type { ListableSource } from '../scrub/range-chunks.ts';
-import { IndexRebuild } from '../scrub/rebuild-index.ts';
+import type { ChunkSearch, ListableSource } from '../scrub/range-chunks.ts';
+import { IndexRebuild, UnlinkedChunks } from '../scrub/rebuild-index.ts';
 import { readGivenUp, replaceChunk } from './given-up.ts';
 import type { UploadPlan } from './range-writer.ts';
 
@@ -58,21 +59,35 @@ export async function planRewrite(context: TierContext, led: Leadership, range: 
   return { ...whole, earlier: null, open: loaded?.kind === 'loaded' ? loaded.index.spanning : [] };
 }
 
-/** Null while it lacks chunks, because the recorded index must stay the one that names them if they are put back. */
+export function chunkSearch(
+  { host }: TierContext,
+  source: ListableSource,
+  tier: PartitionTier,
+  partition: Partition,
+): ChunkSearch {
+  return {
+    source,
+    tier,
+    partition,
+    clock: host.options.ports.clock,
+    isNeeded: (span) => isNeeded(host.image(), tier, span),
+  };
+}
+
+/** Null while it lacks linked chunks, because the recorded index must stay the one that names them if they are put back. */
 async function planRebuild(context: TierContext, led: Leadership, range: TierRange): Promise<UploadPlan | null> {
-  const { tier, partition } = led;
-  const rebuild = await IndexRebuild.of(sourceOf(context, led), tier, range, partition.localStart);
-  const isLacking = (chunk: TierChunk): boolean =>
-    isHole(chunk) && isNeeded(context.host.image(), tier, { base: chunk.start, end: chunk.end });
-  const { clock } = context.host.options.ports;
-  if (
-    rebuild.chunks.some(isLacking) ||
-    (await rebuild.isDoubtful(partition, clock, lossTermOf(context.host.image(), partition)))
-  )
-    return null;
-  const earlier = await rebuild.derive(clock);
-  const knownSpanning = range.end < partition.localStart ? await rebuild.decide(earlier.open) : [];
-  return { ...wholeRange(range), earlier, open: earlier.open, knownSpanning };
+  const search = chunkSearch(context, sourceOf(context, led), led.tier, led.partition);
+  try {
+    const rebuild = await IndexRebuild.of(search, range);
+    if (rebuild.chunks.some((chunk) => isHole(chunk) && search.isNeeded({ base: chunk.start, end: chunk.end })))
+      return null;
+    const earlier = await rebuild.derive();
+    const knownSpanning = range.end < led.partition.localStart ? await rebuild.decide(earlier.open) : [];
+    return { ...wholeRange(range), earlier, open: earlier.open, knownSpanning };
+  } catch (error) {
+    if (error instanceof UnlinkedChunks) return null;
+    throw error;
+  }
 }
 
 /** The chunk that spans the local start cannot be put back from the disk alone. */

@@ -127,7 +127,7 @@ export class Uploader {
   }
 
   async #inTurn(): Promise<void> {
-    const { turns } = this.#uploads;
+    const turns = this.#uploads.turns.of(this.#led.place.tierId);
     if (!(await turns.enter(this.#led.signal))) return;
     try {
       this.#led.requireCurrent();

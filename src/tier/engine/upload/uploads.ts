@@ -1,9 +1,9 @@
 /** What the uploads of all partitions of a node share: their turns, and a cache of indexes. */
 import type { TierRange } from '../../../cluster/metadata/index.ts';
-import { Lane } from '../../../platform/ports/index.ts';
 import type { RangeIndex } from '../../format/index.ts';
 import type { TierContext } from '../context.ts';
 import type { TierSizes } from '../sizes.ts';
+import { SharedLane } from '../store/index.ts';
 import { RangeWriter } from './range-writer.ts';
 
 /** Partitions take turns in the order in which they became due. */
@@ -15,7 +15,7 @@ export class Uploads {
   readonly context: TierContext;
   readonly sizes: TierSizes;
   readonly writer: RangeWriter;
-  readonly turns = new Lane(UPLOADS_MAX);
+  readonly turns = new SharedLane(UPLOADS_MAX);
   /** By digest, oldest first. */
   readonly #indexes = new Map<string, { readonly index: RangeIndex; readonly bytes: number }>();
   #cachedBytes = 0;
