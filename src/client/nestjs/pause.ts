@@ -1,4 +1,4 @@
-/** A pause on the client's clock. */
+/** Pauses on the clock port of the application's client, so that the simulator controls the timers of the NestJS module too. */
 import { sleep } from '../../platform/ports/index.ts';
 import { clockOf } from '../api/clock-of.ts';
 
