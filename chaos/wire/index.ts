@@ -1,4 +1,5 @@
-/** Clients of STOMP, OpenWire, beanstalkd, RocketMQ and the HTTP API for simulated clusters. */
+/** Clients of AMQP 1.0, STOMP, OpenWire, beanstalkd, RocketMQ and the HTTP API for simulated clusters. */
+export * from './amqp1-client.ts';
 export * from './beanstalk-client.ts';
 export { framedHttp2 } from './framed-streams.ts';
 export * from './grpc-client.ts';

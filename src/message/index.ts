@@ -71,6 +71,7 @@ export {
   JMS_HEADERS,
   JMS_PROPERTY_PREFIX,
   jmsPropertyHeader,
+  jmsPropertyType,
   jmsTypeLabel,
   KEY_PROPERTY,
   toJmsPriority,

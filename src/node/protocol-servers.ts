@@ -7,6 +7,8 @@ import { loadSchemaRegistry } from './lazy-schemas.ts';
 interface ProtocolModule {
   readonly createServer: (node: NodeServices, config: ProtocolConfig) => ProtocolServer;
   readonly AMQP_MESSAGES?: AmqpMessages;
+  /** Loads what it would otherwise load on first use. */
+  readonly preload?: () => Promise<void>;
 }
 
 // oxlint-disable flotilla/no-dynamic-import -- the simulator preloads them
@@ -27,6 +29,7 @@ export async function preloadProtocols(protocols: readonly Pick<ProtocolConfig, 
     const adapter = name === MANAGEMENT ? 'amqp' : name;
     if (adapter === SCHEMA_REGISTRY) await loadSchemaRegistry();
     else preloaded.set(adapter, await MODULES[adapter]());
+    await preloaded.get(adapter)?.preload?.();
   }
 }
 

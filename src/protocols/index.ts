@@ -3,5 +3,6 @@ export type { ClusterPorts, NodeHealth, NodeServices, ProtocolServer, RelayedCli
 export type { AmqpMessages } from './amqp-messages.ts';
 export { IgnoredOptions } from './ignored-options.ts';
 export type { IgnoredOption } from './ignored-options.ts';
+export { nodeName } from './node-name.ts';
 export { voterContact } from './voter-contact.ts';
 export type { VoterContact } from './voter-contact.ts';

@@ -287,6 +287,12 @@ export class ClientConnection implements ConnectionInfo {
     };
   }
 
+  /** For a port that serves two protocols. The session until now must be busy, and hold nothing. It is not closed. */
+  replace(session: Session): void {
+    this.#session = session;
+    this.advance();
+  }
+
   /** Starts the requests that can start. Call it when something that a request waited for has happened. */
   advance(): void {
     this.#mustRepeat = true;

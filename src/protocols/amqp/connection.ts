@@ -39,6 +39,7 @@ import { CommandReader, PROTOCOL_HEADER } from './codec/command-reader.ts';
 import type { Command } from './codec/command-reader.ts';
 import type { Fields, MethodName } from './codec/methods.ts';
 import { argumentsOf } from './header-values.ts';
+import { isVersion1, switchToVersion1 } from './lazy-v1.ts';
 import { clientNameOf, credentialsOf, logIn, startFields, traitsOf } from './login.ts';
 import { Output } from './output.ts';
 
@@ -87,7 +88,8 @@ export class AmqpConnection implements Session<Command> {
   #backlog = 0;
   /** What the unfinished messages of several channels hold beyond the size of one. Only the client can end them. */
   #interleavedBytes = 0;
-  #isCheckingSecret = false;
+  /** A secret is being checked, or another session is about to replace this one. */
+  #isWaiting = false;
   #hasPublished = false;
   #waitsForMemory = false;
   #waitsForQueues = false;
@@ -120,7 +122,7 @@ export class AmqpConnection implements Session<Command> {
     const state = this.#state;
     const id = this.#reader.channel;
     if (state.name === 'open' && !this.#admits(state.context.admission, command)) return false;
-    if (command.name === 'protocol-header') this.#onProtocolHeader(command.isSupported);
+    if (command.name === 'protocol-header') this.#onProtocolHeader(command.header);
     else if (state.name === 'open' && id !== 0) this.#onChannelCommand(state, id, command);
     else this.#onConnectionMethod(state, command);
     return true;
@@ -130,7 +132,7 @@ export class AmqpConnection implements Session<Command> {
 
   isBusy(): boolean {
     const state = this.#state;
-    if (this.#isCheckingSecret || state.name === 'finishing') return true;
+    if (this.#isWaiting || state.name === 'finishing') return true;
     return state.name === 'open' && !state.context.admission.prepay(this.expectedBytes());
   }
 
@@ -327,10 +329,14 @@ export class AmqpConnection implements Session<Command> {
     this.#output.method(id, 'channel.open-ok', {});
   }
 
-  #onProtocolHeader(isSupported: boolean): void {
-    if (!isSupported) {
+  #onProtocolHeader(header: Buffer): void {
+    if (isVersion1(header)) {
+      this.#isWaiting = true;
+      return void switchToVersion1(this.#server, this.#connection, header);
+    }
+    if (!header.equals(PROTOCOL_HEADER)) {
       this.#connection.write([PROTOCOL_HEADER]);
-      return this.#drop('the client does not speak AMQP 0-9-1');
+      return this.#drop('the client does not speak AMQP 0-9-1 or 1.0');
     }
     this.#state = { name: 'start' };
     this.#output.method(0, 'connection.start', startFields(this.#connection.socket));
@@ -343,9 +349,9 @@ export class AmqpConnection implements Session<Command> {
     then: (refusal: LoginRefusal | null) => void,
   ): Promise<void> {
     const state = this.#state;
-    this.#isCheckingSecret = true;
+    this.#isWaiting = true;
     const outcome = await logIn(this.#server, this.#connection, mechanism, credentials);
-    this.#isCheckingSecret = false;
+    this.#isWaiting = false;
     if (this.#state === state) then(outcome.kind === 'authenticated' ? null : outcome);
     this.#connection.advance();
   }

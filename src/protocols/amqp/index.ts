@@ -1,4 +1,4 @@
-/** AMQP 0-9-1 as RabbitMQ speaks it, as an adapter on routing. */
+/** AMQP 0-9-1 as RabbitMQ speaks it, as an adapter on routing. The same port serves AMQP 1.0, which is in `v1/`. */
 import type { ProtocolConfig } from '../../config/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { NodeServices, ProtocolServer } from '../index.ts';
@@ -6,6 +6,7 @@ import type { Server } from './channel-context.ts';
 import { AmqpConnection } from './connection.ts';
 
 export { AMQP_MESSAGES } from './json-properties.ts';
+export { preload } from './lazy-v1.ts';
 
 export function createServer(node: NodeServices, config: ProtocolConfig): ProtocolServer {
   const { clock, log, crypto } = node.options.ports;

@@ -22,12 +22,16 @@ const CAPABILITIES = [
 ];
 const TRUE: Field = { type: 't', value: true };
 
+export const SERVER_IDENTITY = {
+  product: 'Flotilla',
+  version: RABBITMQ_VERSION,
+  flotilla_version: VERSION,
+  platform: 'Node.js',
+};
+
 const SERVER_PROPERTIES = tableOf({
   capabilities: { type: 'F', value: new Map(CAPABILITIES.map((name) => [name, TRUE])) },
-  product: textField('Flotilla'),
-  version: textField(RABBITMQ_VERSION),
-  flotilla_version: textField(VERSION),
-  platform: textField('Node.js'),
+  ...Object.fromEntries(Object.entries(SERVER_IDENTITY).map(([name, text]) => [name, textField(text)])),
 });
 
 /** Some clients take the first that they know. */

@@ -8,10 +8,12 @@ import {
   HEADER_PREFIX,
   HEADERS,
   HISTORY_HEADERS,
+  JMS_HEADERS,
   ROUTING_HEADER_PREFIX,
   textHeader,
   USER_ID_HEADER,
 } from '../../message/index.ts';
+import { ROUTING_HEADERS } from '../../queue/routing/index.ts';
 import type { Death, QueueTraits, RoutedMessage } from '../../queue/routing/index.ts';
 import { failuresOf } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
@@ -56,10 +58,12 @@ const PERSISTENT = 2;
 
 /** What a publish takes from its properties. */
 export type MappedProperties = Required<
-  Omit<RoutedMessage, 'jmsTag' | 'onCopy' | 'unconfirmed' | 'exchange' | 'routingKey' | 'value'>
+  Omit<RoutedMessage, 'jmsTag' | 'amqp1' | 'onCopy' | 'unconfirmed' | 'exchange' | 'routingKey' | 'value'>
 >;
 
-const asBuffer = (bytes: Uint8Array): Buffer =>
+type Shown = Pick<Delivery, 'key' | 'headers' | 'offset' | 'attempts' | 'requeues'>;
+
+export const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 const isReserved = (name: string): boolean =>
@@ -139,6 +143,11 @@ function isHidden(key: string): boolean {
   return key === TYPES_HEADER || key.startsWith(ROUTING_HEADER_PREFIX) || HISTORY_HEADERS.includes(key);
 }
 
+/** The AMQP 1.0 adapter adds these for JMS and STOMP consumers. */
+const isHint = (key: string, headers: readonly RecordHeader[]): boolean =>
+  (key === JMS_HEADERS.types || key === JMS_HEADERS.flags) &&
+  headers.some((each) => each.key === ROUTING_HEADERS.amqp1);
+
 function deathField({ count, reason, queue, time, exchange, routingKeys: keys, ttlMs }: Death): Field {
   const value = tableOf({
     count: { type: 'l', value: BigInt(count) },
@@ -164,7 +173,7 @@ function addDeaths(table: Map<string, Field>, deaths: readonly Death[]): void {
       table.set(`x-${end}-death-${part}`, textField(death?.[part] ?? ''));
 }
 
-function addCounts(table: Map<string, Field>, delivery: Delivery, { isQuorum }: QueueTraits): void {
+function addCounts(table: Map<string, Field>, delivery: Shown, { isQuorum }: QueueTraits): void {
   const failures = failuresOf(delivery);
   if (isQuorum) table.set('x-acquired-count', { type: 'l', value: BigInt(delivery.attempts - 1) });
   if (failures > 0) table.set('x-delivery-count', { type: 'l', value: BigInt(failures) });
@@ -174,7 +183,7 @@ function addCounts(table: Map<string, Field>, delivery: Delivery, { isQuorum }: 
 const PLAIN_PROPERTIES = Buffer.from([0x10, 0x00, PERSISTENT]);
 
 /** A buffer holds encoded properties. */
-export function propertiesOf(delivery: Delivery, deaths: readonly Death[], traits?: QueueTraits): Properties | Buffer {
+export function propertiesOf(delivery: Shown, deaths: readonly Death[], traits?: QueueTraits): Properties | Buffer {
   const { key, headers } = delivery;
   const showsCounts = traits?.showsDeliveryCount === true && delivery.attempts > 1;
   if (
@@ -190,7 +199,7 @@ export function propertiesOf(delivery: Delivery, deaths: readonly Death[], trait
   const properties: Record<string, unknown> & Properties = { deliveryMode: PERSISTENT };
   const table = new Map<string, Field>();
   for (const header of headers) {
-    if (isHidden(header.key)) continue;
+    if (isHidden(header.key) || isHint(header.key, headers)) continue;
     const value = header.value && asBuffer(header.value);
     const property = PROPERTY_HEADERS.get(header.key);
     const parsed = property === undefined || value === null ? undefined : propertyValue(property, value);

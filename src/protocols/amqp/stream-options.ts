@@ -8,8 +8,8 @@ import type { Fields } from './codec/methods.ts';
 import type { ConsumerOptions } from './consumer-options.ts';
 
 export const OFFSET_ARGUMENT = 'x-stream-offset';
-const FILTER_ARGUMENT = 'x-stream-filter';
-const UNFILTERED_ARGUMENT = 'x-stream-match-unfiltered';
+export const FILTER_ARGUMENT = 'x-stream-filter';
+export const UNFILTERED_ARGUMENT = 'x-stream-match-unfiltered';
 const FILTER_VALUES_MAX = 256;
 const FILTER_BYTES_MAX = 16 << 10;
 
@@ -25,7 +25,7 @@ const invalid = (name: string, expected: string): AmqpError =>
   new AmqpError('PRECONDITION_FAILED', `invalid arg '${name}': expected ${expected}`);
 const clamped = (value: number): number => Math.min(Math.max(value, 0), Number.MAX_SAFE_INTEGER);
 
-function startOf(field: Field | undefined, wallNow: number): StreamStart | null {
+export function startOf(field: Field | undefined, wallNow: number): StreamStart | null {
   if (field === undefined) return 'next';
   if (typeof field.value === 'bigint')
     return field.type === 'T' ? { time: clamped(Number(field.value) * 1000) } : clamped(Number(field.value));
@@ -35,7 +35,7 @@ function startOf(field: Field | undefined, wallNow: number): StreamStart | null 
   return ageMs === null || ageMs === 0 ? null : { time: clamped(Math.floor(wallNow) - ageMs) };
 }
 
-function filterOf(given: Table): StreamFilter | AmqpError | null {
+export function filterOf(given: Table): StreamFilter | AmqpError | null {
   const [field, unfiltered] = [given.get(FILTER_ARGUMENT), given.get(UNFILTERED_ARGUMENT)];
   if (unfiltered !== undefined && unfiltered.type !== 't') return invalid(UNFILTERED_ARGUMENT, 'a boolean');
   if (field === undefined) return null;

@@ -7,6 +7,8 @@
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
+import { isGenerated } from '../../queue/activemq/index.ts';
+import type { Holder } from '../../queue/activemq/index.ts';
 import type { HeldOutcome, Unconfirmed } from '../../queue/service/index.ts';
 import {
   Admission,
@@ -17,8 +19,6 @@ import {
   UnconfirmedSends,
 } from '../../server/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../server/index.ts';
-import { isGenerated } from './client-ids.ts';
-import type { Holder } from './client-ids.ts';
 import { encodeFrame, FRAME_BYTES_MAX, frameTooLarge, nextFrameBytes, readFrame } from './codec/index.ts';
 import type { Command, CommandOf, Draft, Frame } from './codec/index.ts';
 import type { ServerState } from './context.ts';

@@ -3,7 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import { errorDetails } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
-import { endsGroup, hasExpired } from '../../queue/activemq/index.ts';
+import { endsGroup, EXPIRED, hasExpired } from '../../queue/activemq/index.ts';
 import { redeliveriesOf } from '../../queue/service/index.ts';
 import type { Delivery, SourcedReceipt } from '../../queue/service/index.ts';
 import type { ConsumerInfo } from '../../server/index.ts';
@@ -25,7 +25,6 @@ import type { Feed, Pending } from './unacknowledged.ts';
 
 const TIMER_MAX_MS = 2 ** 31 - 1;
 const ACK_TYPES: readonly number[] = Object.values(ACK);
-const EXPIRED = errorDetails({ name: 'Expired', message: 'the message has expired' });
 const TOO_LARGE = errorDetails({ message: `the message exceeds OpenWire's frame limit of ${FRAME_BYTES_MAX} bytes` });
 export const UNMATCHED = refusal('stale', 'the consumer does not hold the acknowledged messages in that order');
 

@@ -1,13 +1,11 @@
 /** What the OpenWire connections of a node share, and what the parts of one connection share once its client has logged in. */
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
-import type { ActiveMqQueues } from '../../queue/activemq/index.ts';
+import type { ActiveMqQueues, ClientIds, DurableNoLocal } from '../../queue/activemq/index.ts';
 import type { Routing, Session } from '../../queue/routing/index.ts';
 import type { Unconfirmed } from '../../queue/service/index.ts';
 import type { ClientConnection, MemoryCharge } from '../../server/index.ts';
 import type { NodeServices } from '../index.ts';
-import type { ClientIds } from './client-ids.ts';
 import type { CommandOf, Draft } from './codec/index.ts';
-import type { DurableNoLocal } from './no-local.ts';
 import type { QueueWatch } from './queue-watch.ts';
 
 export interface ServerState {

@@ -1,37 +1,21 @@
 /** Finds or creates the queues that a consumer reads: one for each part of its destination, and each queue that a wildcard matches. */
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
-import {
-  bindingKey,
-  durableQueueName,
-  hasWildcard,
-  isDurableQueue,
-  TOPIC_EXCHANGE,
-  virtualTopicOf,
-} from '../../queue/activemq/index.ts';
+import { consumeOptions, durableQueueName, isDurableQueue, isQueueWildcard } from '../../queue/activemq/index.ts';
 import type { RoutedQueueInfo, RoutingResult } from '../../queue/routing/index.ts';
-import { ok } from '../../queue/service/index.ts';
 import type { Delivery, SourcedReceipt } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory } from '../../server/index.ts';
 import type { CommandOf, Destination } from './codec/index.ts';
 import type { SessionContext } from './context.ts';
-import { describe, exchangeOf, isSendable, isTopic, keyOf, matchesWildcard } from './destination.ts';
+import { describe, isSendable, isTopic, keyOf, matchesWildcard } from './destination.ts';
 import { DONE, refusal } from './outcome.ts';
 import type { Outcome, Refusal } from './outcome.ts';
 import type { Feed } from './unacknowledged.ts';
-
-/** ActiveMQ has no acknowledgement timeout. This is about 24 days. */
-const LOCK_MS = 2 ** 31 - 1;
 
 export interface FeedListener {
   /** It has no credit yet. */
   onOpened(feed: Feed): void;
   onDeliveries(feed: Feed, deliveries: readonly Delivery[]): void;
   onRevoked(feed: Feed, receipts: readonly SourcedReceipt[]): void;
-}
-
-/** A wildcard in the topic's part of a virtual topic's queue selects topics, not queues. */
-export function isQueueWildcard({ kind, name }: Destination): boolean {
-  return kind === 'queue' && hasWildcard(name.slice(0, name.length - (virtualTopicOf(name)?.length ?? 0)));
 }
 
 export class Feeds {
@@ -73,20 +57,12 @@ export class Feeds {
   }
 
   async #queueOf(part: Destination): Promise<RoutingResult<string>> {
-    const { queues, session, client } = this.#context;
+    const { queues, client } = this.#context;
     const { subscriptionName, selector, pendingLimit: backlogMax } = this.#info;
-    const key = keyOf(part);
-    if (part.kind === 'temp-queue') return ok(key);
-    if (part.kind === 'queue') {
-      const created = await queues.replicated(key);
-      return created.kind === 'error' ? created : queues.bindVirtualTopic(key);
-    }
     if (subscriptionName !== null)
-      return queues.durable(durableQueueName(client.clientId, subscriptionName), key, selector);
-    const owned = part.kind === 'temp-topic' ? await session.checkQueue(key) : null;
-    if (owned?.kind === 'error') return owned;
-    const created = await queues.subscription(key, { selector, backlogMax }, exchangeOf(part));
-    if (created.kind === 'ok') this.#privateQueues.push(created.value);
+      return queues.durable(durableQueueName(client.clientId, subscriptionName), keyOf(part), selector);
+    const created = await queues.queueOf(part, { selector, backlogMax });
+    if (created.kind === 'ok' && isTopic(part)) this.#privateQueues.push(created.value);
     return created;
   }
 
@@ -129,15 +105,9 @@ export class Feeds {
       prefetch: 1,
       credit: 0,
       priority,
-      lockMs: LOCK_MS,
       exclusive: subscriptionName !== null,
       singleActive: exclusive ? 'exclusive' : undefined,
-      looksAhead: true,
-      keepsGroups: destination.kind === 'temp-queue',
-      boundTo: virtualTopicOf(queue) === null ? exchangeOf(destination) || undefined : TOPIC_EXCHANGE,
-      boundKey: bindingKey(virtualTopicOf(queue) ?? keyOf(destination)),
-      // A topic's selector has been applied before its messages were queued.
-      ...(selector !== null && !isTopic(destination) && { selector }),
+      ...consumeOptions(destination, queue, selector),
       onDeliveries: (deliveries) => this.#listener.onDeliveries(feed, deliveries),
       onRevoked: (receipts) => this.#listener.onRevoked(feed, receipts),
       onEnd: (error) => {

@@ -1,8 +1,8 @@
 /** OpenWire, the protocol of ActiveMQ Classic's JMS client, as an adapter on routing. */
 import type { ProtocolConfig } from '../../config/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
+import { ClientIds } from '../../queue/activemq/index.ts';
 import type { NodeServices, ProtocolServer } from '../index.ts';
-import { ClientIds } from './client-ids.ts';
 import { OpenWireConnection } from './connection.ts';
 import type { ServerState } from './context.ts';
 import { QueueWatch } from './queue-watch.ts';
@@ -14,7 +14,7 @@ export function createServer(node: NodeServices, config: ProtocolConfig): Protoc
     clock,
     log: limitedLog(log, clock),
     bodyBytesMax: Number(config.settings['openwire.max.message.bytes']),
-    clientIds: new ClientIds(node),
+    clientIds: ClientIds.of(node),
     watch: new QueueWatch(node),
   };
   return node.clients.listener({

@@ -1,15 +1,19 @@
 /** Executes the commands of a client that has logged in, on one session of the routing service. */
-import { ActiveMqQueues, durableQueueName, hasWildcard } from '../../queue/activemq/index.ts';
+import {
+  ActiveMqQueues,
+  DurableNoLocal,
+  durableQueueName,
+  hasWildcard,
+  isGenerated,
+} from '../../queue/activemq/index.ts';
 import type { Owner, Routing } from '../../queue/routing/index.ts';
 import { CLOSED_BY_BROKER } from '../../queue/service/index.ts';
 import { MemoryCharge } from '../../server/index.ts';
-import { isGenerated } from './client-ids.ts';
 import { ACK, DESTINATION, TRANSACTION } from './codec/index.ts';
 import type { Command, CommandOf, ConsumerId, Message, TransactionId } from './codec/index.ts';
 import { UNMATCHED } from './consumer.ts';
 import type { ClientContext, SessionContext } from './context.ts';
 import { describe, isTemporary, keyOf, partsOf } from './destination.ts';
-import { DurableNoLocal } from './no-local.ts';
 import { DONE, firstRefusal, overlapping, quoted, refusal, unsupported } from './outcome.ts';
 import type { Outcome, Refusal, Step } from './outcome.ts';
 import { Sender } from './sender.ts';

@@ -1,7 +1,8 @@
 /** The consumers and browsers of a connection, by id. Unsupported options are refused here, by name. */
 import type { Congestion } from '../../queue/service/index.ts';
-import { compileSqlFilter, FILTER_LIMITS, JMS_DIALECT } from '../../message/index.ts';
+import { compileSqlFilter, FILTER_LIMITS } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
+import { filterText, isQueueWildcard } from '../../queue/activemq/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
 import { Advisories, isAdvisory, isTemporaryAdvisory } from './advisories.ts';
 import { Browser } from './browser.ts';
@@ -9,7 +10,6 @@ import type { CommandOf, ConsumerId, Destination } from './codec/index.ts';
 import { Consumer } from './consumer.ts';
 import type { SessionContext } from './context.ts';
 import { describe, isTopic, partsOf } from './destination.ts';
-import { isQueueWildcard } from './feeds.ts';
 import { DONE, quoted, refusal, unsupported } from './outcome.ts';
 import type { Outcome, Refusal } from './outcome.ts';
 import { Redeliveries } from './redeliveries.ts';
@@ -33,13 +33,6 @@ function refuseOptions(info: CommandOf<'ConsumerInfo'>, parts: readonly Destinat
   return /^\s*(XPATH|XQUERY)\s+'/i.test(info.selector ?? '')
     ? refusal('selector', 'XPATH and XQUERY are not supported')
     : null;
-}
-
-/** ActiveMQ's prefix asks for text to be converted, as it is in filters without the JMS dialect. */
-function filterText(selector: string | null): string | null {
-  const text = selector?.trim() ?? '';
-  const untyped = text.replace(/^convert_string_expressions:/, '');
-  return untyped === '' ? null : untyped === text ? JMS_DIALECT + text : untyped;
 }
 
 export class Subscribers {

@@ -4,6 +4,7 @@
  * Clients wait only for the commit, so whatever fails before it makes the commit roll back.
  */
 import { keptCopy } from '../../../storage/batch/index.ts';
+import { transactionIsFull } from '../../queue/activemq/index.ts';
 import { memoryOf } from '../../queue/routing/index.ts';
 import { commitFailure, noSessionMemory } from '../../server/index.ts';
 import { ACK } from './codec/index.ts';
@@ -16,7 +17,6 @@ import type { Outgoing } from './sender.ts';
 import { isInTransaction } from './unacknowledged.ts';
 import type { Pending } from './unacknowledged.ts';
 
-const LIMITS = { messages: 100_000, bytes: 32 << 20 };
 const TRANSACTION_BYTES = 512;
 
 export const rolledBack = (reason: string): Refusal =>
@@ -128,13 +128,8 @@ export class Transaction {
 
   /** For one more message. False if the transaction has failed. */
   #charge(memory: number): boolean {
-    if (this.#sends.length + this.#acks.size >= LIMITS.messages || this.#bytes > LIMITS.bytes)
-      this.fail(
-        refusal(
-          'full',
-          `a transaction can have ${LIMITS.messages} messages and ${LIMITS.bytes} bytes; commit more often`,
-        ),
-      );
+    const full = transactionIsFull(this.#sends.length + this.#acks.size, this.#bytes);
+    if (full !== null) this.fail(refusal('full', full));
     if (this.#failure === null && !this.#context.memory.add(memory))
       this.fail(refusal('full', noSessionMemory('the transaction')));
     if (this.#failure === null) this.#memory += memory;

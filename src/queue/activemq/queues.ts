@@ -13,6 +13,8 @@ import type {
   Session,
 } from '../routing/index.ts';
 import { following, ok, withOwnBytes } from '../service/index.ts';
+import { exchangeOf, keyOf } from './destinations.ts';
+import type { Destination } from './destinations.ts';
 import { bindingKey, TOPIC_EXCHANGE, virtualTopicOf } from './names.ts';
 import { QueueSends } from './queue-sends.ts';
 import type { SendResult } from './queue-sends.ts';
@@ -64,7 +66,11 @@ export class ActiveMqQueues {
     return topicOfQueue(this.#node.security.crypto, this.#vhost, queue);
   }
 
-  replicated(name: string, configs: Readonly<Record<string, string>> = {}): Promise<RoutingResult<unknown>> {
+  replicated(
+    name: string,
+    configs: Readonly<Record<string, string>> = {},
+    autoDelete = false,
+  ): Promise<RoutingResult<unknown>> {
     const deadLetters =
       name === DEAD_LETTER_QUEUE || this.#vhost !== '/'
         ? { 'queue.dead.letter': 'bury' }
@@ -72,6 +78,7 @@ export class ActiveMqQueues {
     return this.#session.declareQueue({
       name,
       ifMissing: true,
+      autoDelete,
       configs: {
         ...deadLetters,
         'queue.delivery.limit': '-1',
@@ -160,6 +167,24 @@ export class ActiveMqQueues {
     return topic === null ? ok(queue) : this.bind(topicBinding(queue, topic));
   }
 
+  /** What a consumer reads unless it has a named subscription. For a topic that is a new queue, which the caller must delete. */
+  async queueOf(destination: Destination, options: SubscriptionOptions): QueueName {
+    const key = keyOf(destination);
+    if (destination.kind === 'temp-queue') return ok(key);
+    if (destination.kind === 'queue') {
+      const created = await this.replicated(key);
+      return created.kind === 'error' ? created : this.bindVirtualTopic(key);
+    }
+    const owned = destination.kind === 'temp-topic' ? await this.#session.checkQueue(key) : null;
+    return owned?.kind === 'error' ? owned : this.subscription(key, options, exchangeOf(destination));
+  }
+
+  /** The topic or pattern of a named subscription. Null if there is no such subscription. */
+  patternOf(queue: string): string | null {
+    const bindings = this.#node.image().routing.byDestination.get(this.topicOf(queue))?.values() ?? [];
+    return [...bindings].find(({ source }) => source === TOPIC_EXCHANGE)?.routingKey.replace(/(^|\.)#$/, '$1>') ?? null;
+  }
+
   /** The temporary queue of a subscription that is not durable. That of a temporary topic has only the limit that its client sets. */
   async subscription(
     pattern: string,
@@ -183,8 +208,11 @@ export class ActiveMqQueues {
     return bound;
   }
 
-  /** As in JMS, subscribing with another topic or selector discards the old subscription. */
-  async durable(name: string, pattern: string, selector: string | null): QueueName {
+  /**
+   * As in JMS, subscribing with another topic or selector discards the old subscription.
+   * @param autoDelete it is a shared subscription that ends with its last consumer
+   */
+  async durable(name: string, pattern: string, selector: string | null, autoDelete = false): QueueName {
     const binding = topicBinding(name, pattern, selector);
     // A refused subscription must neither discard the old one nor leave a queue behind.
     const denial = this.#session.checkSubscription(TOPIC_EXCHANGE, binding.routingKey);
@@ -198,7 +226,7 @@ export class ActiveMqQueues {
     const deleted =
       same !== undefined || existing.length === 0 ? null : await this.#session.deleteQueue(name, { ifUnused: true });
     if (deleted?.kind === 'error') return deleted;
-    const created = await this.replicated(name);
+    const created = await this.replicated(name, {}, autoDelete);
     return created.kind === 'error' ? created : this.bind({ ...binding, ...(same && { arguments: same.arguments }) });
   }
 }

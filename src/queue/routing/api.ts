@@ -217,6 +217,8 @@ export interface RoutedMessage extends Omit<NewMessage, 'placeBy' | 'partition' 
   readonly userId?: Uint8Array | undefined;
   /** Set if a JMS producer sent it. Becomes `routing.jms`. */
   readonly jmsTag?: string;
+  /** The bytes around the body of an AMQP 1.0 message. Becomes `routing.amqp1`. */
+  readonly amqp1?: Uint8Array | undefined;
   /** 0 to 255, highest first. Becomes `flotilla-priority` according to each target's `x-max-priority`. */
   readonly priority?: number | undefined;
   /** AMQP's `expiration`; may be 0. Becomes `flotilla-ttl`. */

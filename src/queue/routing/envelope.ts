@@ -24,6 +24,8 @@ export const ROUTING_HEADERS = {
   held: 'routing.held',
   /** A JMS producer sent this very message, so its `message-id` is no copy. The value is empty, or the sender's no-local tag. */
   jms: 'routing.jms',
+  /** What an AMQP 1.0 message had around its body, so that it is delivered as it was sent. */
+  amqp1: 'routing.amqp1',
 } as const;
 
 const REASONS = ['rejected', 'expired', 'maxlen', 'delivery_limit'] as const;

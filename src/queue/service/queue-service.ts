@@ -177,7 +177,7 @@ export interface QueueConsumer {
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<Result>;
   /** For commits. Absent unless it consumes replicated queues. */
   readonly enlist?: Enlisting['enlist'] | undefined;
-  /** See {@link Consumer.drain}. Absent unless it consumes replicated queues. */
+  /** See {@link Consumer.drain}. Absent for a temporary queue, which delivers at the end of this turn. */
   drain?(): Promise<boolean>;
   setPrefetch(prefetch: number): void;
   /**

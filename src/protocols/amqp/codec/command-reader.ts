@@ -31,7 +31,7 @@ export type Command =
   | Publish
   /** Its body is skipped. */
   | { readonly name: 'oversized'; readonly bodyBytes: number }
-  | { readonly name: 'protocol-header'; readonly isSupported: boolean };
+  | { readonly name: 'protocol-header'; readonly header: Buffer };
 
 export interface ReaderLimits {
   readonly channelMax: number;
@@ -125,7 +125,7 @@ export class CommandReader {
     const { input } = this.#frames;
     if (input.length < PROTOCOL_HEADER.length) return null;
     this.#hasHeader = true;
-    return { name: 'protocol-header', isSupported: input.take(PROTOCOL_HEADER.length).equals(PROTOCOL_HEADER) };
+    return { name: 'protocol-header', header: input.take(PROTOCOL_HEADER.length) };
   }
 
   #switchTo(channel: number): void {

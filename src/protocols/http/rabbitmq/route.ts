@@ -57,7 +57,4 @@ export function perVhost(
   ];
 }
 
-/** How a node is named in responses. */
-export function nodeName(node: number): string {
-  return `flotilla@${node}`;
-}
+export { nodeName } from '../../index.ts';

@@ -13,7 +13,7 @@ const FEATURES: readonly (readonly [path: RegExp, feature: string])[] = [
   [/^api\/users\/[^/]+\/queues$/, 'listing queues by their owner'],
   [/^api\/vhosts\/[^/]+\/deletion\/protection$/, 'deletion protection'],
   [/^api\/vhosts\/[^/]+\/start\//, 'starting a virtual host, which never stops by itself'],
-  [/^api\/connections\/[^/]+\/sessions$/, 'AMQP 1.0'],
+  [/^api\/connections\/[^/]+\/sessions$/, 'the sessions of an AMQP 1.0 connection; they are listed as its channels'],
   [/^api\/(nodes\/[^/]+\/memory|config\/effective$|top\/)/, 'details of the Erlang runtime'],
   [/^api\/(all-configuration$|healthchecks\/)/, 'this deprecated route'],
   [/^api\/(trace|traces|trace-files)(\/|$)/, 'tracing'],

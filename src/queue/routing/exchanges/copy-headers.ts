@@ -26,11 +26,12 @@ export function withoutHeaders(headers: Headers, names: readonly string[]): Head
 
 /** Returns one of its inputs if that is all there is, which is the usual case. */
 export function publishedHeaders(message: RoutedMessage, route: Route): Headers {
-  const { cc, bcc, priority, userId, jmsTag } = message;
+  const { cc, bcc, priority, userId, jmsTag, amqp1 } = message;
   const own = withoutAsserted(message.headers ?? NONE);
   let headers = route.headers.length === 0 ? own : own.length === 0 ? route.headers : own.concat(route.headers);
   if (userId !== undefined) headers = [...headers, { key: USER_ID_HEADER, value: userId }];
   if (jmsTag !== undefined) headers = [...headers, textHeader(ROUTING_HEADERS.jms, jmsTag)];
+  if (amqp1 !== undefined) headers = [...headers, { key: ROUTING_HEADERS.amqp1, value: amqp1 }];
   if (cc !== undefined && cc.length > 0) headers = [...headers, textHeader(ROUTING_HEADERS.cc, JSON.stringify(cc))];
   if (bcc !== undefined && route.targets.some(({ keepsKeys }) => keepsKeys === true))
     headers = [...headers, textHeader(ROUTING_HEADERS.bcc, JSON.stringify(bcc))];

@@ -24,6 +24,14 @@ import type { Acknowledged, Chunk, Demand } from './stream-reader.ts';
 
 const SETTLED = Promise.resolve(OK);
 const DEMAND_MAX = 4096;
+const DRAIN_TIMEOUT_MS = millis(3000);
+
+interface Drain {
+  /** The end of the stream when the drain began. Infinity until the leader has told it. */
+  end: number;
+  readonly result: Promise<boolean>;
+  readonly finish: (isComplete: boolean) => void;
+}
 
 export interface StreamConsumerOptions extends Pick<ConsumeOptions, 'prefetch' | 'credit' | 'onDeliveries'> {
   readonly stream: StreamOptions;
@@ -46,7 +54,9 @@ export class StreamConsumer implements QueueConsumer {
   readonly #memory: QueueEngine['memory'];
   readonly #options: StreamConsumerOptions;
   readonly #attachment: Attachment<Demand | Acknowledged, Chunk>;
+  readonly #topicId: string;
   readonly #timer: Timer;
+  #drain: Drain | null = null;
   #onStarted: () => void = () => undefined;
   /** Null until it has started. */
   #position: number | null = null;
@@ -69,6 +79,7 @@ export class StreamConsumer implements QueueConsumer {
     this.sources = [{ topic: topic.name }];
     this.prefetch = options.prefetch;
     this.#router = router;
+    this.#topicId = topic.id;
     this.#memory = memory;
     this.#options = options;
     this.#credit = options.credit ?? Infinity;
@@ -111,6 +122,39 @@ export class StreamConsumer implements QueueConsumer {
     this.#schedule();
   }
 
+  /** A leader is silent while there is nothing to read, so a second reader that starts at the end learns where that is. */
+  drain(): Promise<boolean> {
+    if (this.#state === 'closed') return Promise.resolve(true);
+    if (this.#drain !== null) return this.#drain.result;
+    const { promise: result, resolve } = Promise.withResolvers<boolean>();
+    const finish = (isComplete: boolean): void => {
+      timer.cancel();
+      probe.stop();
+      this.#drain = null;
+      this.#credit = 0;
+      resolve(isComplete);
+    };
+    const drain = (this.#drain = { end: Infinity, result, finish });
+    const timer = this.#router.context.clock.setTimer(DRAIN_TIMEOUT_MS, () => finish(false));
+    const probe: Attachment<Demand | Acknowledged, Chunk> = new Attachment(
+      this.#router,
+      READ_STREAM,
+      { topicId: this.#topicId, partition: 0 },
+      {
+        request: () => ({ start: 'next' as const, filter: null }),
+        onMessage: ({ next }) => {
+          probe.stop();
+          drain.end = next;
+          this.#schedule();
+        },
+        onInterrupted: () => undefined,
+        onEnd: () => this.#drain === drain && finish(false),
+      },
+    );
+    this.#schedule();
+    return result;
+  }
+
   cancel(): Promise<void> {
     this.close();
     return Promise.resolve();
@@ -121,6 +165,7 @@ export class StreamConsumer implements QueueConsumer {
     this.#state = 'closed';
     this.#timer.cancel();
     this.#attachment.stop();
+    this.#drain?.finish(true);
     this.#onStarted();
     this.#options.onClosed();
   }
@@ -182,6 +227,8 @@ export class StreamConsumer implements QueueConsumer {
   readonly #demand = (): void => {
     if (this.#acknowledged > 0) this.#attachment.send({ acknowledged: this.#acknowledged });
     this.#acknowledged = 0;
+    if (this.#drain !== null && (this.#room() === 0 || (this.#position ?? -1) >= this.#drain.end))
+      this.#drain.finish(true);
     const max = Math.min(this.#room(), Math.max(1, Math.floor(this.#memory.consumerBytesMax / this.#recordBytes)));
     if (this.#position === null || !(this.#state === 'due' || (this.#state === 'idle' && max > 0))) return;
     this.#state = max > 0 ? 'waiting' : 'idle';

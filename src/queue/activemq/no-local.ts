@@ -6,8 +6,8 @@
  * subscriber skips them.
  */
 import { headerText } from '../../message/index.ts';
-import { ROUTING_HEADERS } from '../../queue/routing/index.ts';
-import type { StoredMessage } from '../../queue/service/index.ts';
+import { ROUTING_HEADERS } from '../routing/index.ts';
+import type { StoredMessage } from '../service/index.ts';
 import type { Security } from '../../security/index.ts';
 
 export class DurableNoLocal {

@@ -5,12 +5,22 @@
  * A client that reconnects names its earlier connection, and replaces it.
  */
 import type { NodeId } from '../../../raft/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
-import { REQUEST_TIMEOUT_MS } from '../../queue/service/index.ts';
+import type { Clock } from '../../platform/ports/index.ts';
 import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
-import type { NodeServices } from '../index.ts';
-import { DONE, firstRefusal, quoted, refusal } from './outcome.ts';
-import type { Outcome } from './outcome.ts';
+import type { Rpc } from '../../replication/rpc/index.ts';
+import { REQUEST_TIMEOUT_MS } from '../service/index.ts';
+
+interface Host {
+  readonly options: { readonly config: { readonly node: NodeId }; readonly ports: { readonly clock: Clock } };
+  readonly rpc: Rpc;
+  image(): MetadataImage;
+}
+
+type Outcome =
+  | { readonly kind: 'ok' }
+  | { readonly kind: 'error'; readonly code: 'client-id' | 'unavailable'; readonly message: string };
 
 interface Claim {
   readonly principal: string;
@@ -29,18 +39,27 @@ const IS_FREE = defineMethod<Claim, boolean>('openwire-client-id', {
   isRequest: hasFields({ principal: isText, clientId: isText, connectionId: isText }),
 });
 const RETRY_MS = 200;
-/** A client that has no id makes up a unique one of this form. */
-export const isGenerated = (clientId: string): boolean => /^ID:.+-\d+-\d{13,}-\d+:\d+$/.test(clientId);
+const DONE: Outcome = { kind: 'ok' };
+const OF_NODE = new WeakMap<Rpc, ClientIds>();
+/** A client that has no id makes up a unique one. These are the forms of ActiveMQ's client and of Qpid JMS. */
+export const isGenerated = (clientId: string): boolean =>
+  /^ID:(.+-\d+-\d{13,}-\d+|[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}):\d+$/.test(clientId);
 
 const keyOf = ({ principal, clientId }: Claim): string => JSON.stringify([principal, clientId]);
+const refusal = (code: 'client-id' | 'unavailable', message: string): Outcome => ({ kind: 'error', code, message });
 const inUse = ({ clientId }: Claim): Outcome =>
-  refusal('client-id', `the client id ${quoted(clientId)} is already connected`);
+  refusal('client-id', `the client id ${JSON.stringify(clientId)} is already connected`);
 
 export class ClientIds {
-  readonly #node: NodeServices;
+  readonly #node: Host;
   readonly #holders = new Map<string, Holder>();
 
-  constructor(node: NodeServices) {
+  /** All protocols of a node share one. */
+  static of(node: Host): ClientIds {
+    return OF_NODE.getOrInsertComputed(node.rpc, () => new ClientIds(node));
+  }
+
+  private constructor(node: Host) {
     this.#node = node;
     node.rpc.serve(IS_FREE, (claim) => this.#isFree(claim));
   }
@@ -52,7 +71,10 @@ export class ClientIds {
     if (!(await this.#isFree(claim)) || this.#holders.has(keyOf(claim))) return inUse(claim);
     this.#holders.set(keyOf(claim), holder);
     const peers = [...this.#node.image().brokers.keys()].filter((peer) => peer !== this.#node.options.config.node);
-    if (!isGenerated(clientId)) return firstRefusal(peers.map((peer) => this.#ask(peer, claim)));
+    if (!isGenerated(clientId)) {
+      const answers = await Promise.all(peers.map((peer) => this.#ask(peer, claim)));
+      return answers.find(({ kind }) => kind === 'error') ?? DONE;
+    }
     // If this does not arrive, the earlier connection ends by its inactivity timeout or with its node.
     if (isReconnect) for (const peer of peers) void this.#node.rpc.call(peer, IS_FREE, claim);
     return DONE;
@@ -75,7 +97,7 @@ export class ClientIds {
     while (this.#node.image().brokers.get(peer)?.fenced === false) {
       const isFree = await this.#node.rpc.call(peer, IS_FREE, claim);
       if (isFree.kind === 'ok') return isFree.value ? DONE : inUse(claim);
-      // That node does not serve OpenWire.
+      // That node has had no JMS client.
       if (isFree.code === 'unsupported') break;
       await sleep(clock, RETRY_MS);
       if (clock.now() >= deadline || !this.#holders.has(keyOf(claim)))

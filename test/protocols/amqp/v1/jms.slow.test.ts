@@ -1,0 +1,204 @@
+/** What Qpid JMS asks of AMQP 1.0: transactions, selectors, browsers, delays, subscriptions and client ids. */
+import { expect, it } from 'vitest';
+import { OPENWIRE_PORT, OpenWireClient } from '../../../../chaos/wire/index.ts';
+import { timestamp } from '../../../../src/protocols/amqp/v1/codec/values.ts';
+import { ACCEPTED, bodiesOf, byte, errorOf, filter, int, JMS, map, management, scene } from './rig.ts';
+
+const queue = (address, more) => ({ address, capabilities: ['queue'], ...more });
+const topic = (address, more) => ({ address, capabilities: ['topic'], ...more });
+const selector = (condition) => ({ filter: new Map([filter('apache.org:selector-filter:string', condition)]) });
+const message = (value, { annotations, ...more } = {}) => ({
+  header: { durable: true },
+  annotations: { 'x-opt-jms-msg-type': byte(5), ...annotations },
+  value,
+  ...more,
+});
+const named = (containerId) => ({
+  open: { ...JMS.open, containerId, desiredCapabilities: ['sole-connection-for-container'] },
+});
+
+async function coordinator(session) {
+  const link = await session.sender(null, { target: { kind: 'coordinator' } });
+  const begin = async () => {
+    const { txnId } = await link.send({ command: { kind: 'declare' } });
+    return {
+      send: (sender, body) => sender.send(body, { state: { kind: 'transactional-state', txnId } }),
+      accept: ({ deliveryId }) => session.settle(deliveryId, { kind: 'transactional-state', txnId, outcome: ACCEPTED }),
+      discharge: (fail = false) => link.send({ command: { kind: 'discharge', txnId, fail } }),
+    };
+  };
+  return { link, begin };
+}
+
+it('applies the sends and outcomes of a transaction at its commit, also after the consumer has closed', () =>
+  scene({ nodes: 3 }, async ({ connect, drain }) => {
+    const session = (await connect(JMS)).begin();
+    const { begin } = await coordinator(session);
+    const [input, output] = [await session.sender(queue('in')), await session.sender(queue('out'))];
+    for (const body of ['a', 'b']) await input.send(message(body));
+    for (const fails of [true, false]) {
+      const transaction = await begin();
+      const link = await drain(session, queue('in'));
+      expect(link.deliveries.map(({ body, header }) => [String(body), header.deliveryCount])).toEqual([
+        ['a', fails ? 0 : 1],
+        ['b', 0],
+      ]);
+      transaction.accept(link.deliveries[0]);
+      expect((await transaction.send(output, message(`fails: ${fails}`))).outcome.kind).toBe('accepted');
+      await link.detach();
+      const early = await drain(session, queue('out'));
+      expect(bodiesOf(early)).toEqual([]);
+      await early.detach();
+      expect((await transaction.discharge(fails)).kind).toBe('accepted');
+    }
+    expect(bodiesOf(await drain(session, queue('out')))).toEqual(['fails: false']);
+    expect(bodiesOf(await drain(session, queue('in')))).toEqual(['b']);
+  }));
+
+it('rolls back after a refused send, for a full queue, and with its coordinator link', () =>
+  scene({}, async ({ connect, drain, declare }) => {
+    const client = await connect(JMS);
+    await declare(client, 'full', { 'x-max-length': int(1), 'x-overflow': 'reject-publish' });
+    const session = client.begin();
+    const { begin, link } = await coordinator(session);
+    const [good, full] = [await session.sender(queue('q')), await session.sender(queue('full'))];
+    await full.send(message('first'));
+    const forged = message('forged', { properties: { userId: Buffer.from('admin') } });
+    for (const [sender, body] of [
+      [good, forged],
+      [full, message('second')],
+    ]) {
+      const transaction = await begin();
+      await transaction.send(good, message('lost'));
+      await transaction.send(sender, body);
+      expect(errorOf(await transaction.discharge())).toMatch(/^amqp:transaction:rollback: transaction rolled back/);
+      expect(errorOf(await transaction.discharge())).toMatch(/^amqp:transaction:unknown-id/);
+    }
+    const open = await begin();
+    await open.send(good, message('lost'));
+    open.accept((await drain(session, queue('full'))).deliveries[0]);
+    await link.detach();
+    expect(bodiesOf(await drain(session, queue('q')))).toEqual([]);
+    expect(bodiesOf(await drain(session, queue('full')))).toEqual(['first']);
+  }));
+
+it('selects by typed properties, browses without taking, and orders by priority', () =>
+  scene({}, async ({ connect, drain }) => {
+    const session = (await connect(JMS)).begin();
+    const sender = await session.sender(queue('q'));
+    await sender.send(message('text', { application: { n: '5' } }));
+    await sender.send(message('number', { application: { n: int(5) }, properties: { subject: 'order' } }));
+    await sender.send(message('urgent', { header: { durable: true, priority: 9 } }));
+    const browse = async (more) =>
+      bodiesOf(await drain(session, queue('q', { distributionMode: 'copy', ...more }), { sndSettleMode: 1 }));
+    expect(await browse()).toEqual(['text', 'number', 'urgent']);
+    expect(await browse(selector("JMSType = 'order'"))).toEqual(['number']);
+    expect(errorOf(await session.receiver(queue('q', selector('n ='))))).toMatch(
+      /^amqp:invalid-field: invalid selector/,
+    );
+    expect(bodiesOf(await drain(session, queue('q', selector('n > 4'))))).toEqual(['number']);
+    const rest = await drain(session, queue('q'));
+    expect(rest.deliveries.map(({ body, header }) => [String(body), header.priority])).toEqual([
+      ['urgent', 9],
+      ['text', null],
+    ]);
+  }));
+
+it('delays a message, and shows an expired one in the dead-letter queue without its expiry', () =>
+  scene({}, async ({ connect, drain, pause, clock }) => {
+    const session = (await connect(JMS)).begin();
+    const sender = await session.sender(queue('q'));
+    const now = Math.floor(clock.wallNow());
+    await sender.send(message('later', { annotations: { 'x-opt-delivery-time': timestamp(now + 20_000) } }));
+    await sender.send(message('brief', { properties: { messageId: 'ID:1', absoluteExpiryTime: now + 3000 } }));
+    await pause(10_000);
+    expect(bodiesOf(await drain(session, queue('q')))).toEqual([]);
+    await pause(15_000);
+    expect(bodiesOf(await drain(session, queue('q')))).toEqual(['later']);
+    const { deliveries } = await drain(session, queue('ActiveMQ.DLQ'));
+    expect(deliveries).toMatchObject([
+      { header: { ttl: null }, properties: { messageId: 'ID:1', absoluteExpiryTime: null } },
+    ]);
+  }));
+
+it('keeps a durable subscription through a detach, and ends it with a close', () =>
+  scene({}, async ({ connect, drain }) => {
+    const session = (await connect(named('app'))).begin();
+    const durable = topic('news.*', { durable: 2, distributionMode: 'copy' });
+    const sender = await session.sender(topic('news.eu'));
+    expect((await sender.send(message('before'))).kind).toBe('accepted');
+    const first = await session.receiver(durable, { name: 'mine' });
+    expect(errorOf(await session.receiver(durable, { name: 'mine|2' }))).toMatch(/^amqp:resource-locked/);
+    await first.detach(false);
+    await sender.send(message('meanwhile'));
+    const second = await drain(session, durable, { name: 'mine' });
+    expect(bodiesOf(second)).toEqual(['meanwhile']);
+    await second.detach(false);
+    const lookUp = () => session.attach({ name: 'mine', isReceiver: true, target: { kind: 'target' } });
+    const found = await lookUp();
+    expect(found.reply.source.address).toBe('news.*');
+    expect(await found.detach()).toBeNull();
+    expect(errorOf(await lookUp())).toMatch(/^amqp:not-found/);
+  }));
+
+it('shares a subscription between nodes, and deletes one that is not durable with its last consumer', () =>
+  scene({ nodes: 3 }, async ({ connect, pause }) => {
+    const shared = { address: 'news', capabilities: ['topic', 'shared', 'global'] };
+    const clients = [await connect(named('one')), await connect(named('two'), 2)];
+    const links = [];
+    for (const client of clients) links.push(await client.begin().receiver(shared, { name: 'all|global-volatile1' }));
+    for (const link of links) await link.flow(2);
+    const sender = await clients[0].begin().sender(topic('news'));
+    for (const body of 'abcd') await sender.send(message(body));
+    await pause();
+    expect(links.flatMap(bodiesOf).toSorted((a, b) => a.localeCompare(b))).toEqual([...'abcd']);
+    const request = await management(clients[0].begin());
+    const statuses = [];
+    for (const link of links) {
+      await link.detach();
+      statuses.push((await request('GET', '/queues/stomp-durable..all%7Cvolatile', map({}))).status);
+    }
+    expect(statuses).toEqual([200, 404]);
+  }));
+
+it('skips local messages, and serves temporary queues and topics', () =>
+  scene({}, async ({ connect }) => {
+    const [own, other] = [(await connect(named('own'))).begin(), (await connect(named('other'))).begin()];
+    const noLocal = new Map([filter('apache.org:no-local-filter:list', 'NoLocalFilter{}')]);
+    const link = await own.receiver(topic('news', { filter: noLocal }));
+    await (await own.sender(topic('news'))).send(message('own'));
+    await (await other.sender(topic('news'))).send(message('other'));
+    await link.flow(1, { drain: true });
+    expect(bodiesOf(link)).toEqual(['other']);
+    const anonymous = await other.sender(null);
+    for (const [kind, capability] of [
+      [2, 'temporary-queue'],
+      [3, 'temporary-topic'],
+    ]) {
+      const creator = await own.sender({ dynamic: true, capabilities: [capability] });
+      const { address } = creator.reply.target;
+      const reply = message(capability, { annotations: { 'x-opt-jms-dest': byte(kind) }, properties: { to: address } });
+      const receiver = await own.receiver({ address, capabilities: [capability] });
+      expect((await anonymous.send(reply)).kind).toBe('accepted');
+      await receiver.flow(1, { drain: true });
+      expect(bodiesOf(receiver)).toEqual([capability]);
+      await receiver.detach();
+      await creator.detach();
+      expect(errorOf(await anonymous.send(reply))).toMatch(/^amqp:not-found/);
+    }
+  }));
+
+it('keeps a client id unique across nodes and with OpenWire', () =>
+  scene({ nodes: 3 }, async ({ connect, dial, network }) => {
+    const first = await connect(named('app'));
+    const refusal = async (id) => {
+      const client = await dial(2);
+      await expect(client.login(named(id))).rejects.toThrow();
+      return errorOf(client);
+    };
+    expect(await refusal('app')).toBe('amqp:invalid-field: the client id "app" is already connected');
+    await first.close();
+    await connect(named('app'), 2);
+    await (await new OpenWireClient('java').connect(network, 'node3', OPENWIRE_PORT)).logIn({ clientId: 'classic' });
+    expect(await refusal('classic')).toMatch(/already connected/);
+  }));
