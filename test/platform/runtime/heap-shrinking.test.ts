@@ -57,7 +57,8 @@ it('keeps compiled code through ordinary collections, until the heap is shrunk',
     import { KEEP_CODE_FLAGS, startShrinkingCollection } from './src/platform/runtime/heap-shrinking.ts';
     import { startCollection, watchHeap } from './src/platform/runtime/heap-watch.ts';
     for (const flag of KEEP_CODE_FLAGS) setFlagsFromString(flag);
-    class Point { x = 1; y = 2; }
+    // V8 keeps a hidden class only if it finds the constructor before the collection's final pause.
+    globalThis.Point = class { x = 1; y = 2; };
     const sum = (point) => point.x + point.y;
     %PrepareFunctionForOptimization(sum);
     (() => {
@@ -67,7 +68,7 @@ it('keeps compiled code through ordinary collections, until the heap is shrunk',
     })();
     let collected;
     const watch = watchHeap(() => setImmediate(collected));
-    const alive = setInterval(() => Point, 1000);
+    const alive = setInterval(() => {}, 1000);
     for (const start of [...Array(4).fill(startCollection), startShrinkingCollection]) {
       await new Promise((resolve) => { collected = resolve; start(); });
       console.log(%ActiveTierIsTurbofan(sum));
