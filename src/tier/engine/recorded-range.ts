@@ -1,4 +1,4 @@
-/** What the metadata records of an index. */
+/** What the metadata records of an index, both after an upload and when a listing has found one. */
 import type { MetadataImage, TierRange } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { digestSum, rangeBytes } from '../format/index.ts';
