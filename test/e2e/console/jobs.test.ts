@@ -154,17 +154,17 @@ describe('a job', () => {
     await heading('videos:0:0');
   });
 
-  it('that failed through a child leads to it, and can be retried', async () => {
+  it('that failed through a child of its own queue leads to it, and can be retried', async () => {
     const { id } = await videos.send('second');
     const [parent] = await videos.receive({ wait: 30_000 });
-    await parent.waitFor('publish', [{ queue: encodes, value: 'doomed' }]);
-    await visit('queues/encodes');
+    await parent.waitFor('publish', [{ queue: videos, value: 'doomed' }]);
+    await visit('queues/videos');
     await act(row('doomed').getByRole('button', { name: 'Cancel job' }), {}, 'Cancel the job');
     await closed();
     await visit(`jobs/${id}`);
     await shows('State', /^failed$/);
     await shows('Attempts', /^1$/);
-    await page.getByRole('region', { name: 'Its wait' }).getByRole('link', { name: 'encodes:0:' }).waitFor();
+    await page.getByRole('region', { name: 'Its wait' }).getByRole('link', { name: 'videos:0:' }).waitFor();
     await act('Retry', {}, 'Run again');
     expect((await api('POST', 'queues/videos/receive?wait=30s')).messages[0].value).toBe('second');
     await closed();
@@ -217,8 +217,7 @@ describe('a change', () => {
   it('of a subscription is previewed also when its group subscribes again', async () => {
     await api('POST', 'queues', { name: 'news', configs: { 'queue.mode': 'subscriptions' } });
     await api('POST', 'queues/news/subscriptions', { group: 'fans' });
-    // Beyond the default retention, for the test of the retention hold.
-    await api('POST', 'topics/news/records', values(2, { timestamp: Date.now() - 8 * 86_400_000 }));
+    await api('POST', 'queues/news/messages', values(2));
     await visit('queues/news');
     await heading('news');
     await act('Subscribe', { Group: 'fans', Configs: 'queue.filter.tags=sport' }, 'Subscribe');
@@ -320,10 +319,7 @@ describe('a page', () => {
     );
   });
 
-  it('shows a retention hold, and counts the partitions that Topics lists', async () => {
-    await visit('queues/news');
-    await see(/^retention hold: [1-9]/);
-    await screenshot('hold');
+  it('of the cluster counts the partitions that Topics lists', async () => {
     const { topics } = await api('GET', 'topics');
     await visit('cluster');
     await shows('Partitions', new RegExp(`^${topics.reduce((sum, { partitions }) => sum + partitions, 0)}$`));
@@ -357,5 +353,13 @@ describe('a page', () => {
     await see('This deletes the records at 2,500 offsets of tiered, which are only in the store', dialog());
     await click('Save anyway');
     await shows('Offsets', /^0$/);
+  });
+
+  // The last test, because it moves the clock.
+  it('of a subscription shows a retention hold', async () => {
+    await cluster.advanceTime(8 * 86_400_000);
+    await visit('queues/news');
+    await see(/^retention hold: [1-9]/);
+    await screenshot('hold');
   });
 });
