@@ -46,7 +46,7 @@ export function isHttpProtocol(name: string): name is HttpProtocolName {
 
 export const PROTOCOLS = {
   amqp: {
-    title: 'AMQP 0-9-1',
+    title: 'AMQP',
     defaultPort: 5672,
     basePortDistance: 300,
     login: 'password',

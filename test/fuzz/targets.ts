@@ -1,5 +1,6 @@
 /** All targets of the fuzzer, by name: a new one is a line here, and is then part of every run, the short one of CI too. */
 import { amqp } from './amqp.ts';
+import { amqp1 } from './amqp1.ts';
 import { backups } from './backups.ts';
 import { batches } from './batches.ts';
 import { beanstalk } from './beanstalk.ts';
@@ -28,6 +29,7 @@ export const TARGETS: readonly Target[] = [
   filters,
   schemas,
   amqp,
+  amqp1,
   beanstalk,
   stomp,
   openwire,

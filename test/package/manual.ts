@@ -7,7 +7,7 @@ import { followPage } from './page-runner.ts';
 import { CLIENT_PACKAGE, compile, root } from './user-project.ts';
 
 const BLOCK = /^( *)```(js|javascript|ts|typescript)\b.*\n([^]*?)^\1```$/gm;
-const CLIENTS = ['amqplib', 'kafkajs', 'rocketmq-client-nodejs'];
+const CLIENTS = ['amqplib', 'kafkajs', 'rhea', 'rocketmq-client-nodejs'];
 
 const pathsIn = (tree: string): string[] =>
   readdirSync(join(tree, 'docs'), { recursive: true, encoding: 'utf8' })

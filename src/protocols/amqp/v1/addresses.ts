@@ -1,8 +1,11 @@
 /** RabbitMQ's addresses, which start with a slash, and ActiveMQ's, which are the names of destinations. */
 import { exchangeOf, keyOf, NAME_BYTES_MAX, qualified } from '../../../queue/activemq/index.ts';
 import type { Destination } from '../../../queue/activemq/index.ts';
+import type { ConsumeOptions } from '../../../queue/routing/index.ts';
 import { Fault } from './codec/values.ts';
 import { quoted, unsupported } from './context.ts';
+
+type ConsumerOptions = Pick<ConsumeOptions, 'singleActive' | 'priority'>;
 
 export interface Address {
   readonly exchange: string;
@@ -10,6 +13,8 @@ export interface Address {
   readonly routingKey: string;
   /** Null for RabbitMQ's addresses, which create nothing. */
   readonly destination: Destination | null;
+  /** From the options after a destination's name. A sender has no use for them. */
+  readonly consumer?: ConsumerOptions;
 }
 
 export const MANAGEMENT_ADDRESS = '/management';
@@ -49,7 +54,7 @@ export function destinationAddress({ kind, name }: Destination): string {
 function parsePath(text: string): Address | Fault {
   if (/^\/(queue|exchange|topic|amq\/queue)(\/|$)/.test(text))
     return new Fault(
-      'not-implemented',
+      'invalid-field',
       `${quoted(text)} is a version 1 address of RabbitMQ, which is not supported; use /queues/NAME or /exchanges/NAME/KEY`,
     );
   const [, kind, first = '', second] = /^\/(queues|exchanges)\/([^/]+)(?:\/([^/]*))?$/.exec(text) ?? [];
@@ -61,8 +66,20 @@ function parsePath(text: string): Address | Fault {
   return new Fault('invalid-field', `bad address ${quoted(text)}: expected /queues/NAME or /exchanges/NAME/KEY`);
 }
 
+function consumerOptions(query: string): ConsumerOptions | Fault {
+  let options: ConsumerOptions = {};
+  for (const [name, value] of new URLSearchParams(query)) {
+    if (name === 'consumer.exclusive' && value === 'true') options = { ...options, singleActive: 'exclusive' };
+    else if (name === 'consumer.priority' && /^\d{1,3}$/.test(value)) options = { ...options, priority: Number(value) };
+    else if (name !== 'consumer.exclusive' || value !== 'false')
+      return unsupported(`the destination option ${quoted(`${name}=${value}`)}`);
+  }
+  return options;
+}
+
 function parseName(text: string, fallback: Destination['kind']): Address | Fault {
-  const given = qualified(text, fallback);
+  const [path = '', query] = text.split(/\?(.*)/s);
+  const given = qualified(path, fallback);
   const { name } = given;
   const destination: Destination =
     given.kind === 'queue' && name.startsWith('amq.') ? { kind: 'temp-queue', name } : given;
@@ -70,8 +87,10 @@ function parseName(text: string, fallback: Destination['kind']): Address | Fault
   if (name === '$cbs' || name === '$management') return unsupported(`the node ${name}`);
   if (/^ActiveMQ\.(Advisory\.|Statistics\.|Scheduler\.Management$)/.test(name)) return unsupported(quoted(name));
   if (name.includes(',')) return unsupported(`the composite destination ${quoted(name)}`);
-  if (name.includes('?')) return unsupported(`a destination with options, such as ${quoted(name)},`);
-  return { exchange: exchangeOf(destination), routingKey: keyOf(destination), destination };
+  const address = { exchange: exchangeOf(destination), routingKey: keyOf(destination), destination };
+  if (query === undefined) return address;
+  const consumer = consumerOptions(query);
+  return consumer instanceof Fault ? consumer : { ...address, consumer };
 }
 
 /** @param kind of a name without a prefix */

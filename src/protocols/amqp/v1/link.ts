@@ -12,8 +12,8 @@ import { Fault, typedOf } from './codec/values.ts';
 import { unsupported } from './context.ts';
 import type { SessionContext } from './context.ts';
 
-/** `closed`: the client has closed it. `detached`: the client has detached it, or ended its session. `failed`: this node ends it. */
-export type Ending = 'closed' | 'detached' | 'failed';
+/** The client has `closed` or `detached` the link, or `ended` its session. `failed`: this node ends the link. */
+export type Ending = 'closed' | 'detached' | 'ended' | 'failed';
 
 export type Reply = Omit<DraftOf<'attach'>, 'kind'>;
 

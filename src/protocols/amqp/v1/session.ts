@@ -7,7 +7,7 @@ import { MANAGEMENT_ADDRESS } from './addresses.ts';
 import { BrowserLink, isBrowser } from './browser-link.ts';
 import type { AnyComposite, Composite, Draft } from './codec/composites.ts';
 import type { Frame } from './codec/frames.ts';
-import { Fault, typedOf } from './codec/values.ts';
+import { Fault } from './codec/values.ts';
 import { ConsumerLink } from './consumer-link.ts';
 import { freeNumber, noMemory } from './context.ts';
 import type { ConnectionContext, LinkFlow, SessionContext } from './context.ts';
@@ -20,7 +20,7 @@ import { OutgoingLink } from './outgoing-link.ts';
 import { PublisherLink } from './publisher-link.ts';
 import { Transactions } from './transactions.ts';
 import { Transfers } from './transfers.ts';
-import { isOutcome, receiptOf, settlementOf, Unsettled } from './unsettled.ts';
+import { changesMessage, isOutcome, receiptOf, settlementOf, Unsettled } from './unsettled.ts';
 import type { Held } from './unsettled.ts';
 
 const HANDLE_MAX = 9999;
@@ -144,7 +144,7 @@ export class AmqpSession {
     const { session, memory, send, output, outcomes, connection, log } = this.#context;
     if (this.state === 'open') this.state = 'ending';
     const failures = await Promise.all(
-      [...this.#own.values()].map((link) => link.end(fault === null ? 'detached' : 'failed', null, true)),
+      [...this.#own.values()].map((link) => link.end(fault === null ? 'ended' : 'failed', null, true)),
     );
     session.reportClose(CLOSED_BY_CLIENT);
     await session.close();
@@ -214,7 +214,7 @@ export class AmqpSession {
   /** The client's dispositions as a sender need nothing, because this node settles first. */
   #onDisposition({ isReceiver, first, last, settled, state }: Composite<'disposition'>): void {
     if (!isReceiver) return;
-    const { unsettled, transactions, connection, send } = this.#context;
+    const { unsettled, transactions, connection, send, clock } = this.#context;
     const transaction = state?.kind === 'transactional-state' ? transactions.find(state.txnId) : null;
     if (transaction instanceof Fault) return void this.end(transaction);
     const given = state?.kind === 'transactional-state' ? state.outcome : state;
@@ -225,14 +225,13 @@ export class AmqpSession {
     connection.noteConsuming();
     this.#reportAnnotations(outcome, taken);
     if (transaction !== null && outcome !== null) return transaction.addOutcomes(taken, outcome, settled === true);
-    for (const held of taken) void held.holder.consumer.settle(receiptOf(held, outcome), settlementOf(held, outcome));
+    for (const held of taken) void held.holder.consumer.settle(receiptOf(held, outcome), settlementOf(held, outcome, clock));
     unsettled.free(taken.length);
     if (settled !== true) send({ kind: 'disposition', isReceiver: false, first, last, settled: true, state: outcome });
   }
 
   #reportAnnotations(outcome: AnyComposite | null, [held]: readonly Held[]): void {
-    const annotations = outcome?.kind === 'modified' ? typedOf(outcome.messageAnnotations) : null;
-    if (annotations?.type === 'map' && annotations.value.length > 0)
+    if (changesMessage(outcome))
       this.#context.reportIgnored(
         'message-annotations',
         `the outcome modified on queue '${held?.holder.queue}'`,

@@ -111,7 +111,10 @@ export async function findFeed(context: SessionContext, attach: Attach, filters:
   if (source.dynamic === true) return ofDynamic(context, source, filters);
   const address = parseAddress(source.address ?? '', kindOf(source.capabilities));
   if (address instanceof Fault) return address;
-  if (address.destination !== null) return ofDestination(context, attach, source, address.destination, filters);
+  if (address.destination !== null) {
+    const feed = await ofDestination(context, attach, source, address.destination, filters);
+    return feed instanceof Fault ? feed : { ...feed, options: { ...feed.options, ...address.consumer } };
+  }
   if (address.exchange === '') return ofQueue(context, address.routingKey, source, filters);
   return new Fault('invalid-field', `bad address ${quoted(source.address ?? '')}: a source must be /queues/NAME`);
 }

@@ -28,6 +28,7 @@ export const JMS_ANNOTATIONS = {
   destination: 'x-opt-jms-dest',
   replyTo: 'x-opt-jms-reply-to',
 } as const;
+export const DELAY_ANNOTATIONS = { time: 'x-opt-delivery-time', delay: 'x-opt-delivery-delay' } as const;
 /** The `type` of a message whose value is its encoded body sections. */
 export const ENCODED_TYPE = 'amqp-1.0';
 export const SERIALIZED_OBJECT = 'application/x-java-serialized-object';
@@ -73,8 +74,8 @@ function delayOf(sections: Sections, isActiveMq: boolean, now: number): number |
   const textIn = (name: string): string => headerValueOf(fieldOf(given?.get(name) ?? null))?.toString() ?? '0';
   const repeat = given && activemq.REPEAT_OPTIONS.find((name) => !/^0?$/.test(textIn(name)));
   if (typeof repeat === 'string') return unsupported(`the property ${repeat}`);
-  const time = numberOf(annotationOf(sections, 'x-opt-delivery-time'));
-  const relative = numberOf(annotationOf(sections, 'x-opt-delivery-delay')) ?? Number(textIn(activemq.DELAY));
+  const time = numberOf(annotationOf(sections, DELAY_ANNOTATIONS.time));
+  const relative = numberOf(annotationOf(sections, DELAY_ANNOTATIONS.delay)) ?? Number(textIn(activemq.DELAY));
   const delay = Math.ceil(time === null ? relative : Math.max(0, time - now));
   return delay >= 0 && delay <= options.DURATION_MAX_MS
     ? delay

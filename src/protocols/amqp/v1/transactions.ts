@@ -83,10 +83,10 @@ export class Transaction {
 
   /** Resolves to the reason if it was rolled back. */
   async commit(): Promise<Fault | null> {
-    const { queues, connection, failConnection, send } = this.#context;
+    const { queues, connection, failConnection, send, clock } = this.#context;
     if (this.#failure !== null) return this.rollback().then(() => rolledBack(this.#failure?.message ?? ''));
     const settlements = this.enlisted.map(({ held, outcome }) => {
-      const settlement = settlementOf(held, outcome);
+      const settlement = settlementOf(held, outcome, clock);
       return {
         consumer: held.holder.consumer,
         receipt: receiptOf(held, outcome),

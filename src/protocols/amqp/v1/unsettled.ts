@@ -1,11 +1,14 @@
 /** The deliveries of a session that await their outcome, and what each outcome means to a queue. */
-import { errorDetails } from '../../../message/index.ts';
+import { DURATION_MAX_MS, errorDetails } from '../../../message/index.ts';
+import type { Clock } from '../../../platform/ports/index.ts';
 import type { QueueConsumer } from '../../../queue/routing/index.ts';
 import type { Settlement, SourcedReceipt } from '../../../queue/service/index.ts';
 import { UNACKNOWLEDGED_BYTES } from '../../../server/index.ts';
 import type { MemoryCharge } from '../../../server/index.ts';
 import { ACK, FAIL, REJECT, REQUEUE } from '../consuming.ts';
 import type { AnyComposite } from './codec/composites.ts';
+import { fieldsOf, numberOf } from './codec/values.ts';
+import { DELAY_ANNOTATIONS } from './to-record.ts';
 
 /** The application never saw it. */
 export const UNSEEN: Settlement = { kind: 'release', uncounted: true };
@@ -31,13 +34,24 @@ export interface Held extends SourcedReceipt {
 export const isOutcome = ({ kind }: AnyComposite): boolean =>
   kind === 'accepted' || kind === 'rejected' || kind === 'released' || kind === 'modified';
 
-export function settlementOf({ holder, endsGroup }: Held, given: AnyComposite | null): Settlement {
+/** Whether it has annotations that would have to be stored with the message. */
+export function changesMessage(outcome: AnyComposite | null): boolean {
+  const annotations = outcome?.kind === 'modified' ? fieldsOf(outcome.messageAnnotations) : null;
+  return annotations?.keys().some((name) => name !== DELAY_ANNOTATIONS.time && name !== DELAY_ANNOTATIONS.delay) === true;
+}
+
+export function settlementOf({ holder, endsGroup }: Held, given: AnyComposite | null, clock: Clock): Settlement {
   const outcome = given ?? holder.defaultOutcome;
   if (outcome?.kind === 'accepted') return endsGroup ? { kind: 'ack', mayLinger: true, endsGroup } : ACK;
   if (outcome?.kind === 'rejected') return REJECT;
   if (outcome?.kind !== 'modified') return holder.release;
   if (outcome.undeliverableHere === true) return REJECT;
-  return outcome.deliveryFailed === true ? FAIL : REQUEUE;
+  const annotations = fieldsOf(outcome.messageAnnotations);
+  const time = numberOf(annotations?.get(DELAY_ANNOTATIONS.time));
+  const delay = time === null ? (numberOf(annotations?.get(DELAY_ANNOTATIONS.delay)) ?? 0) : time - clock.wallNow();
+  const failed = outcome.deliveryFailed === true;
+  if (delay > 0) return { kind: 'release', delayMs: Math.min(Math.ceil(delay), DURATION_MAX_MS), failed };
+  return failed ? FAIL : REQUEUE;
 }
 
 /** With the error of a rejection, which the dead letter shows. */

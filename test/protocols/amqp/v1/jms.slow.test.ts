@@ -104,6 +104,23 @@ it('selects by typed properties, browses without taking, and orders by priority'
     ]);
   }));
 
+it('gives all messages to one exclusive consumer, and the rest to the next when it leaves', () =>
+  scene({}, async ({ connect, pause }) => {
+    const session = (await connect(JMS)).begin();
+    const exclusive = queue('q?consumer.exclusive=true');
+    const links = [await session.receiver(exclusive), await session.receiver(exclusive)];
+    for (const link of links) await link.flow(10).then(pause);
+    const sender = await session.sender(exclusive);
+    for (const body of ['a', 'b', 'c']) await sender.send(message(body));
+    await pause();
+    expect(links.map(bodiesOf)).toEqual([['a', 'b', 'c'], []]);
+    session.settle(0, ACCEPTED);
+    await links[0].detach();
+    await pause();
+    expect(bodiesOf(links[1])).toEqual(['b', 'c']);
+    expect(errorOf(await session.receiver(queue('q?consumer.retroactive=true')))).toMatch(/retroactive=true" is not supported/);
+  }));
+
 it('delays a message, and shows an expired one in the dead-letter queue without its expiry', () =>
   scene({}, async ({ connect, drain, pause, clock }) => {
     const session = (await connect(JMS)).begin();

@@ -32,7 +32,11 @@ it('carries more messages than its credit in order, across the wrap of all count
     expect([receiver.credit, receiver.deliveryCount]).toEqual([0, 5000]);
     session.settle(2 ** 32 - 5, ACCEPTED, 2497);
     await receiver.detach();
-    expect(bodiesOf(await drain(session, '/queues/q'))).toEqual(['2498', '2499']);
+    const { deliveries } = await drain(session, '/queues/q');
+    expect(deliveries.map(({ body, header }) => [String(body), header.deliveryCount])).toEqual([
+      ['2498', 0],
+      ['2499', 0],
+    ]);
   }));
 
 it('applies each outcome, and counts only failures', () =>
