@@ -10,16 +10,27 @@ import { until } from './deadline.ts';
 it('a connection keeps its links when the leader dies, and 0-9-1 reads what it sends', async () => {
   const cluster = await startRealCluster({ faults: false, protocols: 'amqp' });
   onTestFinished(() => cluster.stop());
-  const old = async (id) => (await connect(`amqp://${cluster.node(id).amqp}`)).on('error', () => undefined).createChannel();
+  const old = async (id) =>
+    (await connect(`amqp://${cluster.node(id).amqp}`)).on('error', () => undefined).createChannel();
   const setup = await old(1);
   await setup.assertQueue('dead');
   await setup.assertQueue('jobs', { deadLetterExchange: '', deadLetterRoutingKey: 'dead' });
-  const described = await runCommand(['topic', 'describe', 'jobs', '--bootstrap', cluster.bootstrap.join(), '-o', 'json']);
+  const described = await runCommand([
+    'topic',
+    'describe',
+    'jobs',
+    '--bootstrap',
+    cluster.bootstrap.join(),
+    '-o',
+    'json',
+  ]);
   const { leader } = JSON.parse(described.stdout).partitions[0];
   const own = (leader % 3) + 1;
 
   const [host, port] = cluster.node(own).amqp.split(':');
-  const connection = rhea.create_container().connect({ host, port, username: 'guest', password: 'guest', reconnect: false });
+  const connection = rhea
+    .create_container()
+    .connect({ host, port, username: 'guest', password: 'guest', reconnect: false });
   const sender = connection.open_sender('/queues/jobs');
   const send = (body) => (sender.send({ body, message_id: 'id', durable: true }), once(sender, 'accepted'));
   const received = [];

@@ -18,7 +18,16 @@ import { Wrong } from './target.ts';
 import type { Target } from './target.ts';
 
 const NOW = 1_700_000_000_000;
-const NAMES = ['', 'é', '__proto__', 'x-cc', 'x-opt-jms-msg-type', 'x-opt-delivery-time', 'AMQ_SCHEDULED_DELAY', 'jms-types'];
+const NAMES = [
+  '',
+  'é',
+  '__proto__',
+  'x-cc',
+  'x-opt-jms-msg-type',
+  'x-opt-delivery-time',
+  'AMQ_SCHEDULED_DELAY',
+  'jms-types',
+];
 const FILTERS = ['rabbitmq:stream-offset-spec', 'rabbitmq:stream-filter', 'amqp:properties-filter', 'jms-selector'];
 const RECORD_HEADERS = ['jms-types', 'stomp-expires', 'amqp-timestamp', 'amqp-type', 'flotilla-ttl', 'reply-to', 'a'];
 const RECORD_VALUES = ['text a=long', 'object', 'amqp-1.0', '18446744073709551615', '-1', '5000', '/topic/t', '\xff'];
@@ -92,7 +101,9 @@ function delivered(record: Pick<StoredMessage, 'key' | 'value' | 'headers'>, isJ
 function anyMessage(random: Random): Buffer {
   const fields = (): Record<string, Value> => Object.fromEntries(anyFields(random, NAMES));
   return encodeMessage({
-    ...(once(random, 2) && { header: { durable: once(random, 2), priority: random.below(256), ttl: random.below(3) || null } }),
+    ...(once(random, 2) && {
+      header: { durable: once(random, 2), priority: random.below(256), ttl: random.below(3) || null },
+    }),
     ...(once(random, 2) && { annotations: fields() }),
     ...(once(random, 2) && { properties: { messageId: anyValue(random), replyTo: pick(random, NAMES), groupId: 'g' } }),
     ...(once(random, 2) && { application: fields() }),
@@ -109,13 +120,18 @@ function checkRoundTrip(bytes: Buffer): string {
   const value = sections.form === 'none' ? null : bytes.subarray(sections.contentStart, sections.contentEnd);
   const record = { key: mapped.key, value, headers: mapped.headers };
   const wrapping = mapped.amqp1 === undefined ? [] : [{ key: 'routing.amqp1', value: mapped.amqp1 }];
-  if (!delivered({ ...record, headers: [...mapped.headers, ...wrapping] }, false).equals(bytes.subarray(sections.bareStart)))
+  if (
+    !delivered({ ...record, headers: [...mapped.headers, ...wrapping] }, false).equals(
+      bytes.subarray(sections.bareStart),
+    )
+  )
     throw new Wrong('the bare message has changed');
   delivered(record, true);
   return sections.form;
 }
 
-const spoiled = (random: Random, bytes: Buffer): Buffer => (once(random, 2) ? spoilAnywhere(random, bytes) : Buffer.from(bytes));
+const spoiled = (random: Random, bytes: Buffer): Buffer =>
+  once(random, 2) ? spoilAnywhere(random, bytes) : Buffer.from(bytes);
 
 export const amqp1: Target = {
   name: 'amqp1',
@@ -140,7 +156,8 @@ export const amqp1: Target = {
     { name: 'messages', make: (random) => spoiled(random, anyMessage(random)), run: checkRoundTrip },
     {
       name: 'record headers',
-      make: (random) => spoiled(random, Buffer.from(RECORD_HEADERS.map(() => pick(random, RECORD_VALUES)).join('\n'), 'latin1')),
+      make: (random) =>
+        spoiled(random, Buffer.from(RECORD_HEADERS.map(() => pick(random, RECORD_VALUES)).join('\n'), 'latin1')),
       run: (bytes) => {
         const values = bytes.toString('latin1').split('\n');
         const headers = RECORD_HEADERS.map((key, at) => ({ key, value: Buffer.from(values[at] ?? '', 'latin1') }));

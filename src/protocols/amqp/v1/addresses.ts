@@ -3,7 +3,7 @@ import { exchangeOf, keyOf, NAME_BYTES_MAX, qualified } from '../../../queue/act
 import type { Destination } from '../../../queue/activemq/index.ts';
 import type { ConsumeOptions } from '../../../queue/routing/index.ts';
 import { Fault } from './codec/values.ts';
-import { quoted, unsupported } from './context.ts';
+import { quoted, unsupported } from './faults.ts';
 
 type ConsumerOptions = Pick<ConsumeOptions, 'singleActive' | 'priority'>;
 

@@ -12,7 +12,7 @@ import { ACK, REJECT, REQUEUE } from '../consuming.ts';
 import { queueAddress } from './addresses.ts';
 import { readSections } from './codec/sections.ts';
 import { caught, Fault, numberOf } from './codec/values.ts';
-import { faultOf, unsupported } from './context.ts';
+import { faultOf, unsupported } from './faults.ts';
 import { encodeDelivery } from './delivered-message.ts';
 import type { Receiver } from './delivered-message.ts';
 import { readFilters } from './filters.ts';

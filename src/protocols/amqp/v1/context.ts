@@ -1,16 +1,13 @@
-/** What the parts of an AMQP 1.0 connection and of its sessions share, and the error condition for each routing error. */
+/** What the parts of an AMQP 1.0 connection and of its sessions share. */
 import type { ActiveMqQueues, DurableNoLocal } from '../../../queue/activemq/index.ts';
-import type { Owner, Routing, RoutingError, RoutingErrorCode, Session } from '../../../queue/routing/index.ts';
-import { noSessionMemory } from '../../../server/index.ts';
+import type { Owner, Routing, Session } from '../../../queue/routing/index.ts';
 import type { Admission, ClientConnection, MemoryCharge, UnconfirmedSends } from '../../../server/index.ts';
 import type { Server } from '../channel-context.ts';
 import type { Draft, DraftOf } from './codec/composites.ts';
-import { Fault } from './codec/values.ts';
-import type { Condition } from './codec/values.ts';
+import type { Fault } from './codec/values.ts';
 import type { Outcomes } from './outcomes.ts';
 import type { Output } from './output.ts';
 import type { UnfinishedBytes } from './partial-message.ts';
-import type { Transactions } from './transactions.ts';
 import type { Transfers } from './transfers.ts';
 import type { Unsettled } from './unsettled.ts';
 
@@ -48,7 +45,6 @@ export interface SessionContext extends ConnectionContext {
   readonly transfers: Transfers;
   readonly outcomes: Outcomes;
   readonly unsettled: Unsettled;
-  readonly transactions: Transactions;
   /** These do nothing once the session has ended. `send` returns the size of the frame. */
   readonly send: (body: Draft) => number;
   readonly sendFlow: (link: LinkFlow) => void;
@@ -56,27 +52,6 @@ export interface SessionContext extends ConnectionContext {
   readonly onMemory: () => void;
   readonly failSession: (fault: Fault) => void;
 }
-
-const CONDITIONS: Readonly<Record<RoutingErrorCode, Condition>> = {
-  'not-found': 'not-found',
-  denied: 'unauthorized-access',
-  exclusive: 'resource-locked',
-  locked: 'resource-locked',
-  conflict: 'precondition-failed',
-  invalid: 'invalid-field',
-  'too-large': 'link:message-size-exceeded',
-  stale: 'illegal-state',
-  full: 'resource-limit-exceeded',
-  unsupported: 'not-implemented',
-  unavailable: 'internal-error',
-};
-
-export const faultOf = ({ code, message }: RoutingError): Fault => new Fault(CONDITIONS[code], message);
-export const unsupported = (what: string): Fault => new Fault('not-implemented', `${what} is not supported`);
-export const noMemory = (what: string): Fault => new Fault('resource-limit-exceeded', noSessionMemory(what));
-
-/** A client's text, for an error message. */
-export const quoted = (text: string): string => JSON.stringify(text.slice(0, 255));
 
 /** The lowest number from `preferred` on that is free, wrapping after `max`. Null if none is. */
 export function freeNumber(

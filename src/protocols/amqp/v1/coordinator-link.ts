@@ -3,7 +3,7 @@ import { readComposite } from './codec/composites.ts';
 import type { Draft } from './codec/composites.ts';
 import { bodyValue, readSections } from './codec/sections.ts';
 import { caught, Fault } from './codec/values.ts';
-import { unsupported } from './context.ts';
+import { unsupported } from './faults.ts';
 import { IncomingLink } from './incoming-link.ts';
 import type { Incoming } from './incoming-link.ts';
 import type { Ending, Reply } from './link.ts';
@@ -27,7 +27,7 @@ export class CoordinatorLink extends IncomingLink {
 
   protected onMessage({ deliveryId, isSettled, bytes }: Incoming): void {
     if (isSettled) return this.fail(new Fault('illegal-state', 'a message to the coordinator must not be settled'));
-    const { transactions } = this.context;
+    const { transactions } = this;
     const command = caught(() => readComposite(bodyValue(bytes, readSections(bytes))));
     if (command instanceof Fault) return this.#reply(deliveryId, command);
     if (command.kind === 'declare') {
@@ -53,7 +53,7 @@ export class CoordinatorLink extends IncomingLink {
   }
 
   protected override async release(ending: Ending): Promise<Fault | null> {
-    await Promise.all(this.context.transactions.takeAllOf(this).map((transaction) => transaction.rollback()));
+    await Promise.all(this.transactions.takeAllOf(this).map((transaction) => transaction.rollback()));
     return super.release(ending);
   }
 

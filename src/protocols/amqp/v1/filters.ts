@@ -6,7 +6,7 @@ import type { Field } from '../codec/field-table.ts';
 import { FILTER_ARGUMENT, filterOf, OFFSET_ARGUMENT, startOf, UNFILTERED_ARGUMENT } from '../stream-options.ts';
 import { Fault, numberOf, textOf, typedOf } from './codec/values.ts';
 import type { Fields, Value } from './codec/values.ts';
-import { quoted, unsupported } from './context.ts';
+import { quoted, unsupported } from './faults.ts';
 import { fieldOf } from './field-values.ts';
 import { compilePropertyFilter } from './property-filter.ts';
 import type { PropertyFilter } from './property-filter.ts';

@@ -2,7 +2,7 @@
 import type { AnyComposite, Composite } from './codec/composites.ts';
 import { ReceiverSettleMode } from './codec/spec.ts';
 import { Fault } from './codec/values.ts';
-import { noMemory, unsupported } from './context.ts';
+import { noMemory, unsupported } from './faults.ts';
 import { Link } from './link.ts';
 import type { Ending } from './link.ts';
 import { PartialMessage } from './partial-message.ts';

@@ -9,8 +9,9 @@
 import type { Composite, DraftOf } from './codec/composites.ts';
 import { ReceiverSettleMode, SettleMode } from './codec/spec.ts';
 import { Fault, typedOf } from './codec/values.ts';
-import { unsupported } from './context.ts';
 import type { SessionContext } from './context.ts';
+import { unsupported } from './faults.ts';
+import type { Transactions } from './transactions.ts';
 
 /** The client has `closed` or `detached` the link, or `ended` its session. `failed`: this node ends the link. */
 export type Ending = 'closed' | 'detached' | 'ended' | 'failed';
@@ -19,6 +20,7 @@ export type Reply = Omit<DraftOf<'attach'>, 'kind'>;
 
 export interface LinkSetup {
   readonly context: SessionContext;
+  readonly transactions: Transactions;
   readonly attach: Composite<'attach'>;
   /** In this node's frames. */
   readonly handle: number;
@@ -40,6 +42,7 @@ export abstract class Link {
   readonly attach: Composite<'attach'>;
   state: 'attaching' | 'attached' | 'detaching' | 'detached' = 'attaching';
   protected readonly context: SessionContext;
+  protected readonly transactions: Transactions;
   readonly #setup: LinkSetup;
   #opened: Promise<void> = Promise.resolve();
   #ended: Promise<Fault | null> | null = null;
@@ -48,6 +51,7 @@ export abstract class Link {
   constructor(setup: LinkSetup) {
     this.#setup = setup;
     this.context = setup.context;
+    this.transactions = setup.transactions;
     this.attach = setup.attach;
     this.handle = setup.handle;
   }

@@ -6,7 +6,7 @@ import { bodyValue, readSections } from './codec/sections.ts';
 import { Section } from './codec/spec.ts';
 import { caught, Fault, mapOf } from './codec/values.ts';
 import type { Value } from './codec/values.ts';
-import { noMemory } from './context.ts';
+import { noMemory } from './faults.ts';
 import { IncomingLink } from './incoming-link.ts';
 import type { Incoming } from './incoming-link.ts';
 import type { LinkSetup, Reply } from './link.ts';

@@ -11,8 +11,8 @@ import { argumentsOf } from '../header-values.ts';
 import { decodeSegment, encodeSegment } from './addresses.ts';
 import { Fault, fieldsOf, mapOf, typedOf, ulong } from './codec/values.ts';
 import type { Value } from './codec/values.ts';
-import { faultOf, quoted } from './context.ts';
 import type { SessionContext } from './context.ts';
+import { faultOf, quoted } from './faults.ts';
 import { tableOfFields, valueOfArgument } from './field-values.ts';
 
 export interface Request {

@@ -3,7 +3,7 @@ import type { Sections } from './codec/sections.ts';
 import { COMPOSITES } from './codec/spec.ts';
 import { Fault, fieldsOf, numberOf, textOf, typedOf } from './codec/values.ts';
 import type { Value } from './codec/values.ts';
-import { quoted } from './context.ts';
+import { quoted } from './faults.ts';
 
 export type PropertyFilter = (sections: Sections) => boolean;
 

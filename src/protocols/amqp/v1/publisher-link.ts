@@ -14,7 +14,7 @@ import { readSections } from './codec/sections.ts';
 import type { BodyForm, Sections } from './codec/sections.ts';
 import { caught, Fault, symbol } from './codec/values.ts';
 import type { Value } from './codec/values.ts';
-import { faultOf, quoted, unsupported } from './context.ts';
+import { faultOf, quoted, unsupported } from './faults.ts';
 import { IncomingLink } from './incoming-link.ts';
 import type { Incoming } from './incoming-link.ts';
 import type { Ending, Reply } from './link.ts';
@@ -222,8 +222,8 @@ export class PublisherLink extends IncomingLink {
 
   /** A client waits only for the commit, so a refused send makes that fail. */
   #enlist(txnId: Buffer, deliveryId: number | null, prepared: Prepared | Fault, bytes: Buffer): void {
-    const { transactions, outcomes, output } = this.context;
-    const transaction = transactions.find(txnId);
+    const { outcomes, output } = this.context;
+    const transaction = this.transactions.find(txnId);
     if (transaction instanceof Fault) return this.#refuse(deliveryId, transaction);
     const fault =
       prepared instanceof Fault

@@ -9,8 +9,9 @@ import type { AnyComposite, Composite, Draft } from './codec/composites.ts';
 import type { Frame } from './codec/frames.ts';
 import { Fault } from './codec/values.ts';
 import { ConsumerLink } from './consumer-link.ts';
-import { freeNumber, noMemory } from './context.ts';
+import { freeNumber } from './context.ts';
 import type { ConnectionContext, LinkFlow, SessionContext } from './context.ts';
+import { noMemory } from './faults.ts';
 import { CoordinatorLink } from './coordinator-link.ts';
 import { IncomingLink } from './incoming-link.ts';
 import type { Link, LinkSetup } from './link.ts';
@@ -39,6 +40,7 @@ export class AmqpSession {
   readonly #links = new Map<number, Link>();
   /** By this node's handle, until both sides have detached. */
   readonly #own = new Map<number, Link>();
+  readonly #transactions = new Transactions();
   readonly #handleMax: number;
   #nextIncomingId: number;
   #windowLeft = INCOMING_WINDOW;
@@ -58,7 +60,6 @@ export class AmqpSession {
       transfers: new Transfers(output, memory, channel, begin.incomingWindow),
       outcomes: new Outcomes(output, send),
       unsettled: new Unsettled(memory),
-      transactions: new Transactions(),
       send,
       sendFlow: (link) => this.#sendFlow(link),
       onMemory: () => this.pump(),
@@ -89,7 +90,7 @@ export class AmqpSession {
   }
 
   details(): ChannelDetails {
-    const { unsettled, transactions, channel } = this.#context;
+    const { unsettled, channel } = this.#context;
     let unconfirmed = 0;
     for (const link of this.#own.values()) if (link instanceof PublisherLink) unconfirmed += link.running;
     const fixed = { number: channel, prefetch: null, isConfirming: true };
@@ -97,7 +98,7 @@ export class AmqpSession {
       ...fixed,
       unacknowledged: unsettled.size,
       unconfirmed,
-      ...transactions.details(),
+      ...this.#transactions.details(),
       consumers: this.consumers(),
     };
   }
@@ -214,8 +215,8 @@ export class AmqpSession {
   /** The client's dispositions as a sender need nothing, because this node settles first. */
   #onDisposition({ isReceiver, first, last, settled, state }: Composite<'disposition'>): void {
     if (!isReceiver) return;
-    const { unsettled, transactions, connection, send, clock } = this.#context;
-    const transaction = state?.kind === 'transactional-state' ? transactions.find(state.txnId) : null;
+    const { unsettled, connection, send, clock } = this.#context;
+    const transaction = state?.kind === 'transactional-state' ? this.#transactions.find(state.txnId) : null;
     if (transaction instanceof Fault) return void this.end(transaction);
     const given = state?.kind === 'transactional-state' ? state.outcome : state;
     const outcome = given !== null && isOutcome(given) ? given : null;
@@ -225,7 +226,8 @@ export class AmqpSession {
     connection.noteConsuming();
     this.#reportAnnotations(outcome, taken);
     if (transaction !== null && outcome !== null) return transaction.addOutcomes(taken, outcome, settled === true);
-    for (const held of taken) void held.holder.consumer.settle(receiptOf(held, outcome), settlementOf(held, outcome, clock));
+    for (const held of taken)
+      void held.holder.consumer.settle(receiptOf(held, outcome), settlementOf(held, outcome, clock));
     unsettled.free(taken.length);
     if (settled !== true) send({ kind: 'disposition', isReceiver: false, first, last, settled: true, state: outcome });
   }
@@ -261,7 +263,7 @@ export class AmqpSession {
       context.transfers.resume();
       if (this.#wasOverdrawn) this.#onMemory();
     };
-    const link = this.#createLink({ context, attach, handle, onDetached });
+    const link = this.#createLink({ context, transactions: this.#transactions, attach, handle, onDetached });
     this.#links.set(attach.handle, link);
     this.#own.set(handle, link);
     link.start();

@@ -8,8 +8,8 @@ import { lockOptions } from '../consumer-options.ts';
 import { kindOf, parseAddress } from './addresses.ts';
 import type { Composite, DraftOf } from './codec/composites.ts';
 import { Fault } from './codec/values.ts';
-import { faultOf, quoted, unsupported } from './context.ts';
 import type { SessionContext } from './context.ts';
+import { faultOf, quoted, unsupported } from './faults.ts';
 import type { Filters } from './filters.ts';
 import { createNode } from './temporary-node.ts';
 

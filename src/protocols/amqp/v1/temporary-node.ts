@@ -4,8 +4,8 @@ import { destinationAddress, kindOf, queueAddress } from './addresses.ts';
 import type { Composite } from './codec/composites.ts';
 import { numberOf, textOf, typedOf } from './codec/values.ts';
 import type { Fault } from './codec/values.ts';
-import { faultOf, unsupported } from './context.ts';
 import type { SessionContext } from './context.ts';
+import { faultOf, unsupported } from './faults.ts';
 
 export interface TemporaryNode {
   readonly address: string;

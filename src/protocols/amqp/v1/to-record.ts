@@ -19,7 +19,7 @@ import type { Address } from './addresses.ts';
 import type { Annotation, Sections } from './codec/sections.ts';
 import { Fault, numberOf, textOf, typedOf } from './codec/values.ts';
 import type { Value } from './codec/values.ts';
-import { quoted, unsupported } from './context.ts';
+import { quoted, unsupported } from './faults.ts';
 import { fieldOf, uuidText } from './field-values.ts';
 import { wrap } from './wrapping.ts';
 

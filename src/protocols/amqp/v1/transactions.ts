@@ -14,8 +14,8 @@ import { FAIL, REQUEUE } from '../consuming.ts';
 import type { Address } from './addresses.ts';
 import type { AnyComposite } from './codec/composites.ts';
 import { Fault } from './codec/values.ts';
-import { faultOf, noMemory } from './context.ts';
 import type { SessionContext } from './context.ts';
+import { faultOf, noMemory } from './faults.ts';
 import { receiptOf, settlementOf } from './unsettled.ts';
 import type { Held } from './unsettled.ts';
 

@@ -37,7 +37,9 @@ export const isOutcome = ({ kind }: AnyComposite): boolean =>
 /** Whether it has annotations that would have to be stored with the message. */
 export function changesMessage(outcome: AnyComposite | null): boolean {
   const annotations = outcome?.kind === 'modified' ? fieldsOf(outcome.messageAnnotations) : null;
-  return annotations?.keys().some((name) => name !== DELAY_ANNOTATIONS.time && name !== DELAY_ANNOTATIONS.delay) === true;
+  return (
+    annotations?.keys().some((name) => name !== DELAY_ANNOTATIONS.time && name !== DELAY_ANNOTATIONS.delay) === true
+  );
 }
 
 export function settlementOf({ holder, endsGroup }: Held, given: AnyComposite | null, clock: Clock): Settlement {

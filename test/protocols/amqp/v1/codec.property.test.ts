@@ -1,6 +1,6 @@
 /** The AMQP 1.0 codec against rhea's, and its limits. */
 import { createRequire } from 'node:module';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import rhea from 'rhea';
 import { expect, it } from 'vitest';
 import { encodeMessage } from '../../../../chaos/wire/index.ts';
@@ -41,8 +41,10 @@ const { value: anyValue } = fc.letrec((tie) => ({
     fc.oneof(fc.constant(null), ...SCALARS),
     typed('list', fc.array(tie('value'), { maxLength: 4 })),
     typed('map', fc.array(fc.tuple(text, tie('value')), { maxLength: 4 })),
-    typed('array', fc.oneof(...SCALARS.map((each) => fc.array(each, { minLength: 1, maxLength: 4 })))),
-    fc.record({ type: fc.constant('described'), descriptor: typed('ulong', fc.bigInt(1n, 300n)), value: text }, { noNullPrototype: true }),
+    fc.record(
+      { type: fc.constant('described'), descriptor: typed('ulong', fc.bigInt(1n, 300n)), value: text },
+      { noNullPrototype: true },
+    ),
   ),
 }));
 
@@ -72,23 +74,61 @@ it('reads what rhea writes of each value that rhea has read', async () => {
   );
 });
 
+// rhea cannot write back all the arrays that it reads.
+it('agrees with rhea on arrays, and reads its own of every type', async () => {
+  const arrays = fc.oneof(...SCALARS.map((each) => fc.array(each, { maxLength: 4 })));
+  await fc.assert(
+    fc.asyncProperty(arrays, fc.array(text, { minLength: 1 }), async (items, strings) => {
+      const encoded = encode({ type: 'array', value: items });
+      expect(new Decoder(encoded).value()).toEqual({ type: 'array', value: items });
+      const reader = new types.Reader(encoded);
+      expect([reader.read().value.length, reader.position]).toEqual([items.length, encoded.length]);
+      const writer = new types.Writer();
+      writer.write(types.wrap_array(strings, 0xb1));
+      expect(new Decoder(writer.toBuffer()).value()).toEqual({ type: 'array', value: strings });
+    }),
+  );
+});
+
 it('agrees with rhea on performatives', async () => {
   await fc.assert(
     fc.asyncProperty(uint, uint, text, fc.boolean(), bytes(), async (handle, id, name, flag, payload) => {
-      const flow = { incoming_window: id, next_outgoing_id: handle, outgoing_window: 1, handle, link_credit: id, drain: flag };
+      const flow = {
+        incoming_window: id,
+        next_outgoing_id: handle,
+        outgoing_window: 1,
+        handle,
+        link_credit: id,
+        drain: flag,
+      };
       expect(frameIn(frames.write_frame(frames.amqp_frame(7, frames.flow(flow))))).toMatchObject({
         channel: 7,
         body: { kind: 'flow', nextIncomingId: null, incomingWindow: id, handle, linkCredit: id, drain: flag },
       });
       const writer = new FrameWriter();
-      writer.frame(7, { kind: 'attach', name, handle, isReceiver: flag, maxMessageSize: id, offeredCapabilities: ['a', 'b'] });
+      writer.frame(7, {
+        kind: 'attach',
+        name,
+        handle,
+        isReceiver: flag,
+        maxMessageSize: id,
+        offeredCapabilities: ['a', 'b'],
+      });
       const attach = frames.read_frame(Buffer.concat(writer.take())).performative;
       expect([attach.name, attach.handle, attach.role, attach.max_message_size]).toEqual([name, handle, flag, id]);
       expect(attach.offered_capabilities).toEqual(['a', 'b']);
       writer.transfer({ channel: 7, handle, deliveryId: id, isSettled: flag }, payload.length, !flag);
       writer.bytes(payload);
-      const { performative: transfer, payload: read = Buffer.alloc(0) } = frames.read_frame(Buffer.concat(writer.take()));
-      expect([transfer.handle, transfer.delivery_id, transfer.settled, transfer.more, read]).toEqual([handle, id, flag, !flag, payload]);
+      const { performative: transfer, payload: read = Buffer.alloc(0) } = frames.read_frame(
+        Buffer.concat(writer.take()),
+      );
+      expect([transfer.handle, transfer.delivery_id, transfer.settled, transfer.more, read]).toEqual([
+        handle,
+        id,
+        flag,
+        !flag,
+        payload,
+      ]);
     }),
   );
 });
@@ -98,7 +138,12 @@ it('agrees with rhea on messages', async () => {
     fc.asyncProperty(text, text, uint, async (subject, body, ttl) => {
       const encoded = rhea.message.encode({ subject, ttl, body, application_properties: { subject } });
       const { header, properties, applicationProperties, form, contentStart, contentEnd } = readSections(encoded);
-      expect([header.ttl, properties.subject, applicationProperties.get('subject'), form]).toEqual([ttl, subject, subject, 'string']);
+      expect([header.ttl, properties.subject, applicationProperties.get('subject'), form]).toEqual([
+        ttl,
+        subject,
+        subject,
+        'string',
+      ]);
       expect(encoded.toString('utf8', contentStart, contentEnd)).toBe(body);
       const back = rhea.message.decode(encodeMessage({ header: { ttl }, properties: { subject }, value: body }));
       expect([back.ttl, back.subject, back.body]).toEqual([ttl, subject, body]);

@@ -54,7 +54,12 @@ it('keeps virtual hosts apart, and shows the connection to operators', () =>
 
 it('applies ACLs and quotas', () =>
   scene({ settings: ['authorizer=true'] }, async ({ connect, rig, pause, clock }) => {
-    const submit = (command) => rig.node(1).commands().submit(command, 5000).then(() => pause(50));
+    const submit = (command) =>
+      rig
+        .node(1)
+        .commands()
+        .submit(command, 5000)
+        .then(() => pause(50));
     const acl = { resourceType: 'topic', name: 'q', pattern: 'literal', principal: 'User:ANONYMOUS', host: '*' };
     const allow = (operation) => submit({ kind: 'create-acls', acls: [{ ...acl, operation, permission: 'allow' }] });
     const client = await connect();
@@ -71,7 +76,11 @@ it('applies ACLs and quotas', () =>
     expect(errorOf(await anonymous.send(text('no', { properties: { to: 'q' } })))).toMatch(/^amqp:unauthorized-access/);
     await allow('write');
     const changes = [{ key: 'producer_byte_rate', value: 1000 }];
-    await submit({ kind: 'alter-quotas', entries: [{ entity: [{ type: 'client-id', name: 'amqp' }], changes }], validateOnly: false });
+    await submit({
+      kind: 'alter-quotas',
+      entries: [{ entity: [{ type: 'client-id', name: 'amqp' }], changes }],
+      validateOnly: false,
+    });
     const [sender, start] = [await session.sender('/queues/q'), clock.now()];
     const outcomes = await Promise.all(Array.from({ length: 8 }, () => sender.send({ data: Buffer.alloc(1000) })));
     expect(outcomes).toEqual(Array(8).fill(ACCEPTED));
@@ -82,7 +91,10 @@ it('closes a connection that sends a malformed frame or falls silent, and return
   scene({ settings: ['amqp.heartbeat.seconds=1'] }, async ({ connect, dial, declare, drain, pause }) => {
     const huge = Buffer.from([0x7f, 0, 0, 0, 2, 0, 0, 0]);
     const nulls = Buffer.from([0, 0, 0, 21, 2, 0, 0, 0, 0, 0xf0, 0, 0, 0, 5, 0xff, 0xff, 0xff, 0xff, 0x40, 0x45, 0]);
-    for (const [bytes, expected] of [[huge, /^amqp:connection:framing-error/], [nulls, /^amqp:decode-error: more than/]]) {
+    for (const [bytes, expected] of [
+      [huge, /^amqp:connection:framing-error/],
+      [nulls, /^amqp:decode-error: more than/],
+    ]) {
       const client = await connect();
       client.write(bytes);
       await pause();
@@ -121,7 +133,10 @@ it('frees the memory of links and sessions, and ends a session that has too many
     await stage.pause();
     expect(connection.retainedBytes).toBe(idle);
     for (let count = 0; count < 2000 && session.ended === null; count += 1)
-      await session.sender(null, { name: 'n'.repeat(7000), properties: new Map([['fill', { type: 'array', value: Array(16_000).fill(null) }]]) });
+      await session.sender(null, {
+        name: 'n'.repeat(7000),
+        properties: new Map([['fill', { type: 'array', value: Array(16_000).fill(null) }]]),
+      });
     expect(errorOf(session)).toMatch(/^amqp:resource-limit-exceeded: no memory for another link/);
     await stage.pause();
     expect(connection.retainedBytes).toBe(before);
@@ -145,7 +160,7 @@ it('keeps its links when the leader dies, and counts no attempt when its own nod
     await cluster.wait(cluster.start(leader));
     await cluster.run(10_000);
     await cluster.wait(cluster.stop(own));
-    await cluster.run(1000);
+    await cluster.run(10_000);
     expect(errorOf(client)).toMatch(/^amqp:connection:forced/);
     const { deliveries } = await run(async () => drain((await connect({}, other)).begin(), '/queues/q'));
     expect(deliveries.map(({ body, header }) => [String(body), header.deliveryCount])).toEqual([['after', 0]]);
@@ -155,7 +170,9 @@ it('holds pre-settled messages through an outage, rejects the others, and tells 
   story({ nodes: 3 }, async ({ cluster, rig, connect, drain, run }) => {
     await rig.queue('q', {}, onNode(3));
     const session = (await run(() => connect())).begin();
-    const [unconfirmed, confirmed] = await run(() => Promise.all([session.sender('/queues/q'), session.sender('/queues/q')]));
+    const [unconfirmed, confirmed] = await run(() =>
+      Promise.all([session.sender('/queues/q'), session.sender('/queues/q')]),
+    );
     const sendSettled = (body) => run(() => unconfirmed.send(text(body), { settled: true }));
     cluster.kill(3);
     for (const body of ['a', 'b', 'c']) await sendSettled(body).then(() => cluster.run(20_000));

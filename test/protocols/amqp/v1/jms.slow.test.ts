@@ -118,7 +118,9 @@ it('gives all messages to one exclusive consumer, and the rest to the next when 
     await links[0].detach();
     await pause();
     expect(bodiesOf(links[1])).toEqual(['b', 'c']);
-    expect(errorOf(await session.receiver(queue('q?consumer.retroactive=true')))).toMatch(/retroactive=true" is not supported/);
+    expect(errorOf(await session.receiver(queue('q?consumer.retroactive=true')))).toMatch(
+      /retroactive=true" is not supported/,
+    );
   }));
 
 it('delays a message, and shows an expired one in the dead-letter queue without its expiry', () =>

@@ -89,7 +89,11 @@ it('converts to and from 0-9-1', () =>
       ...{ 'x-correlation-id': '/w==', 'flotilla-order-key': 'eu' },
     });
 
-    const table = tableOf({ n: { type: 'I', value: -5n }, 'x-note': textField('kept'), nested: { type: 'A', value: [] } });
+    const table = tableOf({
+      n: { type: 'I', value: -5n },
+      'x-note': textField('kept'),
+      nested: { type: 'A', value: [] },
+    });
     const sent = { ...fields, type: Buffer.from('kind'), headers: table };
     await call('basic.publish', { routingKey: 'q' }, { properties: sent, body });
     const link = await stage.drain(session, '/queues/q');
@@ -100,12 +104,20 @@ it('converts to and from 0-9-1', () =>
       properties: { ...FULL.properties, subject: null, correlationId: null, creationTime: 1_700_000_000_000 },
     });
     expect([...converted.applicationProperties]).toEqual([['n', int(-5)]]);
-    expect(annotationsOf(converted)).toEqual({ 'x-exchange': '', 'x-routing-key': 'q', 'x-note': 'kept', 'x-basic-type': 'kind' });
+    expect(annotationsOf(converted)).toEqual({
+      'x-exchange': '',
+      'x-routing-key': 'q',
+      'x-note': 'kept',
+      'x-basic-type': 'kind',
+    });
 
     const structured = { value: map({ a: int(1) }) };
     await sender.send(structured);
     const encoded = await call('basic.get', { queue: 'q', noAck: true });
-    expect(encoded).toMatchObject({ body: encodeMessage(structured), properties: { type: Buffer.from('amqp-1.0'), deliveryMode: 1 } });
+    expect(encoded).toMatchObject({
+      body: encodeMessage(structured),
+      properties: { type: Buffer.from('amqp-1.0'), deliveryMode: 1 },
+    });
     await call('basic.publish', { routingKey: 'q' }, encoded);
     await link.flow(1, { drain: true });
     expect(bare(link.deliveries[1])).toEqual(encodeMessage(structured));
@@ -141,16 +153,21 @@ it('exchanges records with Kafka producers and with flotilla/client, which canno
     await run(async () => (await session.sender('/queues/q')).send({ ...FULL, value: '{"n":1}' }));
     const [job] = await run(() => queue.receive({ max: 1, wait: 1000 }));
     expect(job.text()).toBe('{"n":1}');
-    expect(Object.fromEntries(Object.entries(job.headers).map(([name, value]) => [name, String(value)]))).toMatchObject({
-      count: '3',
-      'message-id': `urn:uuid:${UUID}`,
-    });
+    expect(Object.fromEntries(Object.entries(job.headers).map(([name, value]) => [name, String(value)]))).toMatchObject(
+      {
+        count: '3',
+        'message-id': `urn:uuid:${UUID}`,
+      },
+    );
     await run(() => job.ack());
     const stored = Buffer.concat([hex('00000006 0000 00000000 00000000'), encodeMessage(FULL).subarray(0, -5)]);
     await run(() => app.produce('q', 'record', { key: 'k', headers: { colour: 'red', 'routing.amqp1': stored } }));
     const [record] = (await run(() => drain(session, '/queues/q'))).deliveries;
     expect([String(record.body), record.form, record.properties?.userId ?? null]).toEqual(['record', 'data', null]);
-    expect(plain(map(Object.fromEntries(record.applicationProperties)))).toEqual({ colour: 'red', 'flotilla-key': 'k' });
+    expect(plain(map(Object.fromEntries(record.applicationProperties)))).toEqual({
+      colour: 'red',
+      'flotilla-key': 'k',
+    });
   }));
 
 it('delays the redelivery that an outcome asks for', () =>

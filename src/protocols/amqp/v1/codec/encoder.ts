@@ -1,4 +1,4 @@
-/** Writes values into a buffer that grows. */
+/** Writes the values of AMQP 1.0 into a buffer that grows. An encoder that has been released holds no memory. */
 import { Code, typedOf } from './values.ts';
 import type { Typed, Value } from './values.ts';
 
