@@ -401,7 +401,8 @@ class Amqp1Connection implements Session<Frame> {
     connection.meter = context.admission;
     this.#state = { name: 'open', context, properties: shownFields(argumentsOf(tableOfFields(given))) };
     this.#churn.connections.opened += 1;
-    this.#sendOpen();
+    // RabbitMQ's Python client refuses any other product. It names none of its own, so it cannot be told from other such clients.
+    this.#sendOpen(given.has('product') ? [] : [['product', 'RabbitMQ']]);
     this.#startHeartbeat(open.idleTimeOut ?? 0);
   }
 

@@ -257,9 +257,9 @@ export class ConsumerLink extends OutgoingLink<Delivery> {
     consumer.setCredit(0);
     unsettled.free(held.length);
     for (const delivery of unsent) void consumer.settle(delivery, UNSEEN);
-    // The end of a session may be the application's crash, but a JMS client has settled all that its application saw.
+    // The end of a session may be the application's crash. With JMS it is not, but the application may have seen any of them.
     if (open.enlisted > 0 || (ending !== 'failed' && (isJms || ending !== 'ended')))
-      for (const each of held) void consumer.settle(each, open.release);
+      for (const each of held) void consumer.settle(each, ending === 'ended' ? REQUEUE : open.release);
     if (open.enlisted === 0) {
       consumer.reportClose?.(ending === 'failed' ? CLOSED_BY_BROKER : CLOSED_BY_CLIENT);
       consumer.close();

@@ -19,7 +19,10 @@ export interface ConnectionContext extends Server {
   readonly owner: Owner;
   readonly user: string;
   readonly containerId: string;
-  /** The client is a JMS library. It reads `delivery-count` as the sign of a redelivery, and settles all that its application sees. */
+  /**
+   * The client is a JMS library. It reads `delivery-count` as the sign of a redelivery, and before a detach settles all
+   * that its application saw.
+   */
   readonly isJms: boolean;
   readonly noLocal: DurableNoLocal;
   /** For pre-settled sends. */

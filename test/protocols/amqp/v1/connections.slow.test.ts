@@ -1,7 +1,7 @@
 /** AMQP 1.0 connections on simulated nodes: logins, permissions, limits, and the failures of nodes. */
 import { expect, it } from 'vitest';
 import { AMQP_HEADER, SASL_HEADER } from '../../../../src/protocols/amqp/v1/codec/frames.ts';
-import { ACCEPTED, bodiesOf, errorOf, management, map, scene, story, text } from './rig.ts';
+import { ACCEPTED, bodiesOf, errorOf, JMS, management, map, scene, story, text } from './rig.ts';
 
 const onNode = (node) => ({ partitions: null, replicationFactor: null, assignments: [[node]] });
 const connectionsOf = ({ rig }, node = 1) => rig.node(node).clients.connections.list();
@@ -26,6 +26,13 @@ it('treats a login without a name as guest, with or without SASL', async () => {
     expect(errorOf(await refused(dial, { mechanism: null }))).toMatch(/^amqp:unauthorized-access: .* via localhost/);
   });
 });
+
+it("gives RabbitMQ's name only to a client that names no product", () =>
+  scene({}, async ({ connect }) => {
+    const [unnamed, named] = [(await connect()).opened.properties, (await connect(JMS)).opened.properties];
+    expect([unnamed.get('product'), named.get('product')]).toEqual(['RabbitMQ', 'Flotilla']);
+    expect(unnamed.has('flotilla_version')).toBe(true);
+  }));
 
 it('keeps virtual hosts apart, and shows the connection to operators', () =>
   story({}, async (stage) => {

@@ -55,6 +55,18 @@ it('applies the sends and outcomes of a transaction at its commit, also after th
     expect(bodiesOf(await drain(session, queue('in')))).toEqual(['b']);
   }));
 
+it('marks what a closed connection had not settled as redelivered, and never counts higher', () =>
+  scene({}, async ({ connect, drain }) => {
+    await (await (await connect(JMS)).begin().sender(queue('q'))).send(message('a'));
+    const counts = [];
+    for (let round = 0; round < 3; round += 1) {
+      const client = await connect(JMS);
+      counts.push((await drain(client.begin(), queue('q'))).deliveries[0].header.deliveryCount);
+      await client.close();
+    }
+    expect(counts).toEqual([0, 1, 1]);
+  }));
+
 it('rolls back after a refused send, for a full queue, and with its coordinator link', () =>
   scene({}, async ({ connect, drain, declare }) => {
     const client = await connect(JMS);
