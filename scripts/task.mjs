@@ -120,6 +120,8 @@ const GROUPS = {
   'Stop nodes under stock clients, and count lost messages': {
     'failover amqp': task('bin', 'test/interop/amqp/failover.ts',
       'kill nodes under amqplib'),
+    'failover amqp1': task('bin', 'test/interop/amqp1/failover.ts',
+      "kill nodes under Spring Boot's AMQP 1.0 starters", JAVA),
     'failover stomp': task('bin', 'test/interop/stomp/failover.ts',
       'kill nodes under @stomp/stompjs'),
     'failover rocketmq': task('bin', 'test/interop/rocketmq/failover.ts',

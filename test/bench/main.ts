@@ -20,6 +20,7 @@ import { EVERYDAY_AMQP, EVERYDAY_KAFKA } from './everyday/index.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
 import { amqp } from './workloads/amqp.ts';
+import { amqp1 } from './workloads/amqp1.ts';
 import { failover } from './workloads/failover.ts';
 import { idle } from './workloads/idle.ts';
 import { latency } from './workloads/latency.ts';
@@ -34,11 +35,12 @@ const CHANGING_CLIENT = changingWorkloads('client');
 const CHANGING = [...CHANGING_AMQP, ...CHANGING_KAFKA, ...CHANGING_CLIENT];
 /** These use only Kafka's protocol. */
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, streamRate, ...EVERYDAY_KAFKA, ...CHANGING_KAFKA];
-const AMQP_WORKLOADS: readonly Workload[] = [amqp, ...EVERYDAY_AMQP, ...CHANGING_AMQP];
+const AMQP_WORKLOADS: readonly Workload[] = [amqp, amqp1, ...EVERYDAY_AMQP, ...CHANGING_AMQP];
 const LONG_WORKLOADS: readonly Workload[] = [...neighbourWorkloads(), scale];
 const ON_REQUEST: readonly Workload[] = [
   ...LONG_WORKLOADS,
   streamRate,
+  amqp1,
   ...EVERYDAY_AMQP,
   ...EVERYDAY_KAFKA,
   ...CHANGING,

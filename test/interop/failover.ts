@@ -3,7 +3,7 @@
  *
  * A producer and a consumer connect to the followers of a queue. Its leader gets kill -9, and later every process does. After a
  * restart the queue is drained. Every confirmed message must have been received, and the followers' connections must have outlived
- * the leader.
+ * the leader. If the client reconnects by itself, each node is also killed and restarted in turn, and the traffic must resume.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runCommand } from '../e2e/command.ts';
@@ -28,6 +28,8 @@ export interface FailoverDriver {
   readonly field?: string;
   /** Clients that choose their own nodes are not expected to keep their connections. */
   readonly followsLeader?: boolean;
+  /** The client connects again when its node is back. */
+  readonly reconnects?: boolean;
   /** Also creates the queue, as a topic of this name. `all` has the address of every node. */
   connect(address: string, queue: string, all: readonly string[]): Promise<FailoverClient>;
 }
@@ -37,6 +39,7 @@ const IN_FLIGHT = 16;
 const PHASE_MS = 2000;
 const RESUME_TARGET_MS = 1000;
 const DRAIN_MS = 60_000;
+const RECONNECT_MS = 120_000;
 
 class Traffic {
   readonly confirmed = new Set<string>();
@@ -45,11 +48,11 @@ class Traffic {
   refused = 0;
   duplicates = 0;
   isRunning = true;
-  #sent = 0;
+  sent = 0;
 
   async produce(client: FailoverClient): Promise<void> {
     while (this.isRunning) {
-      const body = `message ${this.#sent++}`;
+      const body = `message ${this.sent++}`;
       try {
         await client.publish(body);
         this.confirmed.add(body);
@@ -67,6 +70,12 @@ class Traffic {
     this.received.add(body);
     this.times.deliveries.push(performance.now());
   };
+
+  /** Whether a message from this number on has been confirmed and received. */
+  hasPassed(number: number): boolean {
+    const bodies = Array.from({ length: this.sent - number }, (_, index) => `message ${number + index}`);
+    return bodies.some((body) => this.confirmed.has(body) && this.received.has(body));
+  }
 
   lost(): number {
     return [...this.confirmed].filter((body) => !this.received.has(body)).length;
@@ -93,7 +102,23 @@ async function leaderOf(cluster: RealCluster): Promise<number> {
   return (JSON.parse(described.stdout) as { partitions: [{ leader: number }] }).partitions[0].leader;
 }
 
-async function crash(cluster: RealCluster, connect: (node: number) => Promise<FailoverClient>, traffic: Traffic) {
+/** Returns how long the confirmations and deliveries took to resume after each restart. */
+async function killEachNode(cluster: RealCluster, traffic: Traffic): Promise<number[]> {
+  const resumedMs: number[] = [];
+  for (const { id } of cluster.nodes) {
+    await cluster.kill(id);
+    await cluster.start(id);
+    const [startedAt, earlier] = [performance.now(), traffic.sent];
+    while (!traffic.hasPassed(earlier + IN_FLIGHT)) {
+      if (performance.now() > startedAt + RECONNECT_MS) throw new Error(`no traffic since node ${id} was restarted`);
+      await sleep(50);
+    }
+    resumedMs.push(Math.round(performance.now() - startedAt));
+  }
+  return resumedMs;
+}
+
+async function crash(cluster: RealCluster, connect: (node: number) => Promise<FailoverClient>, traffic: Traffic, reconnects: boolean) {
   const first = await connect(1);
   await first.publish('first');
   await first.close();
@@ -114,13 +139,16 @@ async function crash(cluster: RealCluster, connect: (node: number) => Promise<Fa
     duplicates: traffic.duplicates,
   };
 
+  if (reconnects) await cluster.start(leader);
+  const resumedMs = reconnects ? await killEachNode(cluster, traffic) : undefined;
+
   // Leaves a backlog that only the disks can bring back.
   await consumer.close();
   await sleep(PHASE_MS / 2);
   await cluster.kill('all');
   traffic.isRunning = false;
   await producer.close();
-  return leaderKilled;
+  return { leaderKilled, resumedMs };
 }
 
 /** Prints one line of JSON. Sets the exit code to 1 if a message is lost or a connection ended. */
@@ -131,7 +159,7 @@ export async function runFailover(driver: FailoverDriver): Promise<void> {
   const connect = (id: number): Promise<FailoverClient> =>
     driver.connect(addressOf(id), QUEUE, [1, 2, 3].map(addressOf));
   try {
-    const leaderKilled = await crash(cluster, connect, traffic);
+    const { leaderKilled, resumedMs } = await crash(cluster, connect, traffic, driver.reconnects ?? false);
     const backlog = traffic.lost();
     await cluster.start('all');
     const consumer = await connect(1);
@@ -144,7 +172,7 @@ export async function runFailover(driver: FailoverDriver): Promise<void> {
     const resumedInTime = Math.max(leaderKilled.confirmGapMs, leaderKilled.deliveryGapMs) <= RESUME_TARGET_MS;
     const { protocol, followsLeader = false } = driver;
     const confirmed = traffic.confirmed.size;
-    console.log(JSON.stringify({ protocol, confirmed, lost, backlog, leaderKilled, resumedInTime }));
+    console.log(JSON.stringify({ protocol, confirmed, lost, backlog, leaderKilled, resumedInTime, resumedMs }));
     if (lost > 0 || backlog === 0 || !(followsLeader || leaderKilled.connectionsStayedOpen)) process.exitCode = 1;
   } finally {
     traffic.isRunning = false;

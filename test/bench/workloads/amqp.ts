@@ -115,17 +115,22 @@ async function measure(url: string, figures: Figures, scale: number): Promise<vo
   }
 }
 
-export const amqp: Workload = {
-  name: 'amqp',
-  about: 'one quorum queue over AMQP: throughput, confirm latency and delivery latency',
-  run: async (flush, figures, { quick, amqpUrl }) => {
+/** Runs `work` on the first node of `--amqp`, or of a cluster of this build. */
+export function onBroker(work: typeof measure): Workload['run'] {
+  return async (flush, figures, { quick, amqpUrl }) => {
     const scale = quick ? 1 : 8;
-    if (amqpUrl !== null) return measure(amqpUrl.split(',')[0] ?? '', figures, scale);
+    if (amqpUrl !== null) return work(amqpUrl.split(',')[0] ?? '', figures, scale);
     const cluster = await startCluster({ faults: false, protocols: 'amqp', settings: { flush } });
     try {
-      await measure(`amqp://${cluster.node(1).amqp}`, figures, scale);
+      await work(`amqp://${cluster.node(1).amqp}`, figures, scale);
     } finally {
       await cluster.stop();
     }
-  },
+  };
+}
+
+export const amqp: Workload = {
+  name: 'amqp',
+  about: 'one quorum queue over AMQP: throughput, confirm latency and delivery latency',
+  run: onBroker(measure),
 };

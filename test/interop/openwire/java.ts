@@ -1,4 +1,4 @@
-/** Compiles a Java program of this folder, and returns the command that runs it. */
+/** Compiles a Java program, named relative to this folder, and returns the command that runs it. */
 import { basename, dirname, join } from 'node:path';
 import { cache, jarsOfPom, succeed } from '../client.ts';
 
@@ -6,8 +6,10 @@ export const source = (name: string): string => join(process.cwd(), 'test/intero
 
 const QUICK_START: readonly string[] = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
+/** A program of another suite also finds the sources and resources in the folder of the same name here. */
 export function javaProgram(file: string, pom = 'pom.xml', flags = QUICK_START): string[] {
   const [folder, name] = [dirname(source(file)), basename(file, '.java')];
+  const folders = `${folder}:${source(basename(folder))}`;
   const [jars, classes] = [jarsOfPom(join(folder, pom)), join(cache, `openwire-${name}`)];
   succeed(
     `${file} cannot be compiled`,
@@ -18,8 +20,8 @@ export function javaProgram(file: string, pom = 'pom.xml', flags = QUICK_START):
     '-cp',
     jars,
     '-sourcepath',
-    folder,
+    folders,
     source(file),
   );
-  return ['java', ...flags, '-cp', `${classes}:${folder}:${jars}`, name];
+  return ['java', ...flags, '-cp', `${classes}:${folders}:${jars}`, name];
 }

@@ -20,5 +20,10 @@
       <artifactId>activemq-kahadb-store</artifactId>
       <version>6.3.3</version>
     </dependency>
+    <dependency>
+      <groupId>org.apache.activemq</groupId>
+      <artifactId>activemq-amqp</artifactId>
+      <version>6.3.3</version>
+    </dependency>
   </dependencies>
 </project>

@@ -1,0 +1,22 @@
+/**
+ * `npm run task -- interop qpid-jms`: the JMS cases of OpenWire through Qpid JMS, compared with their recorded outcomes on
+ * the AMQP port of ActiveMQ Classic. Those of `shared` are from Artemis. See `../suite.ts`.
+ */
+import { startCluster } from '../../../chaos/testing.ts';
+import { javaProgram, source } from '../openwire/java.ts';
+import { runSuite } from '../suite.ts';
+
+await runSuite({
+  server: 'ActiveMQ 6.3.3 or Artemis 2.57.0',
+  outcomesFile: source('../qpid-jms/activemq-outcomes.json'),
+  drivers: {
+    features: () => javaProgram('../qpid-jms/jms/QpidDriver.java'),
+    joram: () => javaProgram('../qpid-jms/joram/QpidJoramDriver.java'),
+    shared: () => javaProgram('../qpid-jms/jms/SharedDriver.java'),
+  },
+  differences: {},
+  async start(nodes) {
+    const cluster = await startCluster({ faults: false, nodes, protocols: 'amqp' });
+    return { addresses: cluster.nodes.map(({ amqp = '' }) => amqp), close: () => cluster.stop() };
+  },
+});
