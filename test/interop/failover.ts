@@ -118,7 +118,12 @@ async function killEachNode(cluster: RealCluster, traffic: Traffic): Promise<num
   return resumedMs;
 }
 
-async function crash(cluster: RealCluster, connect: (node: number) => Promise<FailoverClient>, traffic: Traffic, reconnects: boolean) {
+async function crash(
+  cluster: RealCluster,
+  connect: (node: number) => Promise<FailoverClient>,
+  traffic: Traffic,
+  reconnects: boolean,
+) {
   const first = await connect(1);
   await first.publish('first');
   await first.close();

@@ -34,7 +34,11 @@ export const amqp1: Workload = {
       await warmUntilLevel(() => round().then(({ sent, received }) => Math.sqrt(sent * received)), LEVEL_ROUNDS);
       const rounds: Rates[] = [];
       while (rounds.length < ROUNDS) rounds.push(await round());
-      const median = (rate: keyof Rates): number => percentile(rounds.map((each) => each[rate]), 0.5);
+      const median = (rate: keyof Rates): number =>
+        percentile(
+          rounds.map((each) => each[rate]),
+          0.5,
+        );
       figures.add('sent and accepted', median('sent'), '/s');
       figures.add('received and accepted', median('received'), '/s');
     } finally {

@@ -43,7 +43,10 @@ await run(
     'to 0-9-1: binary value': to091({ body: Buffer.from('a') }, body),
     'to 0-9-1: map value': to091({ body: { k: 1 } }, body),
     'to 0-9-1: sequence': to091({ body: sections.sequence_section([1, 'a']) }, body),
-    'to 0-9-1: header': to091({ durable: true, priority: 7, ttl: 60_000 }, fields('deliveryMode', 'priority', 'expiration')),
+    'to 0-9-1: header': to091(
+      { durable: true, priority: 7, ttl: 60_000 },
+      fields('deliveryMode', 'priority', 'expiration'),
+    ),
     'to 0-9-1: not durable': to091({ durable: false, priority: 4 }, fields('deliveryMode')),
     'to 0-9-1: properties': to091(
       {
@@ -90,8 +93,14 @@ await run(
       { message_annotations: { 'x-text': 'a', 'x-list': [1, 'b'], 'x-map': { k: true } } },
       ({ headers }) => headers,
     ),
-    'from 0-9-1: body': from091({ contentType: 'text/plain' }, ({ body: { typecode, content } }) => [typecode, content]),
-    'from 0-9-1: header': from091({ persistent: true, priority: 7, expiration: '60000' }, fields('durable', 'priority', 'ttl')),
+    'from 0-9-1: body': from091({ contentType: 'text/plain' }, ({ body: { typecode, content } }) => [
+      typecode,
+      content,
+    ]),
+    'from 0-9-1: header': from091(
+      { persistent: true, priority: 7, expiration: '60000' },
+      fields('durable', 'priority', 'ttl'),
+    ),
     'from 0-9-1: transient': from091({ persistent: false }, ({ durable }) => durable ?? false),
     'from 0-9-1: properties': from091(
       {
@@ -103,24 +112,35 @@ await run(
         timestamp: TIME / 1000,
         appId: 'app',
       },
-      fields('message_id', 'correlation_id', 'user_id', 'content_type', 'content_encoding', 'creation_time', 'group_id'),
+      fields(
+        'message_id',
+        'correlation_id',
+        'user_id',
+        'content_type',
+        'content_encoding',
+        'creation_time',
+        'group_id',
+      ),
     ),
     'from 0-9-1: reply address': from091({ replyTo: 'a b' }, fields('reply_to')),
     'from 0-9-1: UUID': from091({ messageId: `urn:uuid:${UUID}` }, fields('message_id')),
-    'from 0-9-1: type': from091({ type: 't' }, (message) => [message.subject, message.message_annotations['x-basic-type']]),
+    'from 0-9-1: type': from091({ type: 't' }, (message) => [
+      message.subject,
+      message.message_annotations['x-basic-type'],
+    ]),
     'from 0-9-1: headers': from091(
       {
         headers: {
-          'string': 'é',
-          'int': -3,
-          'long': 5e12,
-          'double': 0.1,
-          'boolean': true,
-          'nothing': null,
-          'binary': Buffer.of(255),
-          'timestamp': { '!': 'timestamp', 'value': TIME / 1000 },
-          'list': [1],
-          'table': { k: 1 },
+          string: 'é',
+          int: -3,
+          long: 5e12,
+          double: 0.1,
+          boolean: true,
+          nothing: null,
+          binary: Buffer.of(255),
+          timestamp: { '!': 'timestamp', value: TIME / 1000 },
+          list: [1],
+          table: { k: 1 },
           'x-text': 'a',
           'x-list': [1, 'b'],
           'x-table': { k: true },
@@ -140,7 +160,11 @@ await run(
       await client.consume('amq.rabbitmq.reply-to', (reply) => replies.push(reply), { noAck: true });
       client.sendToQueue(name, Buffer.from('ping'), { replyTo: 'amq.rabbitmq.reply-to', correlationId: 'c' });
       const { message } = await (await receiver(address)).next();
-      const sent = await fill(undefined, { to: message.reply_to, correlation_id: message.correlation_id, body: data('pong') });
+      const sent = await fill(undefined, {
+        to: message.reply_to,
+        correlation_id: message.correlation_id,
+        body: data('pong'),
+      });
       const { content, properties } = await until(() => replies[0]);
       return [sent, content.toString(), properties.correlationId];
     },

@@ -53,8 +53,7 @@ export async function sender(target, connection = connect(), options = {}) {
       waiting.get(delivery)?.(condition === undefined ? outcome : [outcome, condition]);
     });
   const opened = await Promise.race([event(link, 'sendable').then(() => 'open'), ended]);
-  const send = (message) =>
-    Promise.race([ended, new Promise((resolve) => waiting.set(link.send(message), resolve))]);
+  const send = (message) => Promise.race([ended, new Promise((resolve) => waiting.set(link.send(message), resolve))]);
   return { link, opened, ended, send };
 }
 

@@ -40,7 +40,7 @@ const logins = {
 };
 
 const addresses = {
-  'queue': async (name) => {
+  queue: async (name) => {
     const address = await queue(`${name} é/+%`);
     return [await fill(address, 'a', 'b'), await (await receiver(address)).bodies(2)];
   },
@@ -63,7 +63,7 @@ const addresses = {
     const messages = ['yes', 'no'].map((body) => ({ body, application_properties: { [name]: body } }));
     return [await fill('/exchanges/amq.headers', ...messages), await (await receiver(address)).bodies(1)];
   },
-  'unroutable': (name) => fill(`/exchanges/amq.direct/${name}`, 'a'),
+  unroutable: (name) => fill(`/exchanges/amq.direct/${name}`, 'a'),
   'anonymous relay': async (name) => {
     const address = await queue(name);
     await (await channel()).bindQueue(name, 'amq.direct', name);
@@ -133,10 +133,10 @@ const addresses = {
 };
 
 const SETTLEMENTS = {
-  'accepted': (delivery) => delivery.accept(),
-  'released': (delivery) => delivery.release(),
-  'rejected': (delivery) => delivery.reject({ condition: 'app:bad', description: 'bad' }),
-  'modified': (delivery) => delivery.modified({}),
+  accepted: (delivery) => delivery.accept(),
+  released: (delivery) => delivery.release(),
+  rejected: (delivery) => delivery.reject({ condition: 'app:bad', description: 'bad' }),
+  modified: (delivery) => delivery.modified({}),
   'modified, failed': (delivery) => delivery.modified({ delivery_failed: true }),
   'modified, undeliverable': (delivery) => delivery.modified({ undeliverable_here: true }),
 };
@@ -215,7 +215,7 @@ const outcomes = {
 };
 
 const flow = {
-  'credit': async (name) => {
+  credit: async (name) => {
     const address = await queue(name);
     await fill(address, ...numbers(6));
     const { link, bodies } = await receiver(address, { ...NO_CREDIT, ...MANUAL });
@@ -290,7 +290,11 @@ const features = {
     const address = await queue(name);
     await fill(address, { durable: true, priority: 4, ttl: 60_000 }, { durable: false });
     const { next } = await receiver(address);
-    return [await next(), await next()].map(({ message }) => [message.durable ?? false, message.priority ?? 4, message.ttl]);
+    return [await next(), await next()].map(({ message }) => [
+      message.durable ?? false,
+      message.priority ?? 4,
+      message.ttl,
+    ]);
   },
   'dead letter': async (name) => {
     const [address, dead] = await deadLettered(name);

@@ -161,6 +161,7 @@ public abstract class JmsCases {
         c.receive(WAIT_MS).acknowledge();
         if (s.getTransacted()) s.commit();
         c.receive(WAIT_MS);
+        Thread.sleep(300); // Lets the prefetch fill, so that every run returns the same messages.
         connection.close();
         return take(consumer("modes"), 2);
       });

@@ -3,6 +3,7 @@ import static jakarta.jms.Session.*;
 import jakarta.jms.*;
 import java.util.*;
 import java.util.concurrent.*;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.qpid.jms.*;
 
 /** The JMS cases of OpenWire through Qpid JMS, and those in which it relies on the broker more than ActiveMQ's client does. */
@@ -56,10 +57,10 @@ public class QpidDriver extends JmsCases {
     step("a listener throws", () -> {
       fill("listener", 1);
       var seen = new LinkedBlockingQueue<Object>();
+      var calls = new AtomicInteger();
       consumer("listener").setMessageListener(message -> {
-        Object shown = attempt(() -> show(message));
-        seen.add(shown);
-        if (shown.equals("m0/1")) throw new IllegalArgumentException("the first attempt fails");
+        seen.add(attempt(() -> show(message)));
+        if (calls.incrementAndGet() == 1) throw new IllegalArgumentException("the first attempt fails");
       });
       return Arrays.asList(seen.poll(WAIT_MS, TimeUnit.MILLISECONDS), seen.poll(WAIT_MS, TimeUnit.MILLISECONDS));
     });
@@ -112,7 +113,8 @@ public class QpidDriver extends JmsCases {
       TemporaryQueue queue = s.createTemporaryQueue();
       String name = queue.getQueueName();
       queue.delete();
-      return session().createConsumer(new JmsTemporaryQueue(name));
+      session().createProducer(new JmsTemporaryQueue(name)).send(s.createMessage());
+      return "sent";
     });
   }
 }
