@@ -6,8 +6,6 @@ import { startCluster } from '../../../chaos/testing.ts';
 import { javaProgram, source } from '../openwire/java.ts';
 import { runSuite } from '../suite.ts';
 
-const UNSEEN = 'prefetched messages return uncounted after a clean close';
-
 await runSuite({
   server: 'ActiveMQ 6.3.3 or Artemis 2.57.0',
   outcomesFile: source('../qpid-jms/activemq-outcomes.json'),
@@ -21,13 +19,14 @@ await runSuite({
     'features/scheduled repeat': { outcome: 'JMSException', reason: 'not supported' },
     'features/wildcards and composites': { outcome: 'JMSException', reason: 'not supported' },
     'features/expiry': { outcome: '[[], [old/1]]', reason: "the client discards ActiveMQ's dead letter as expired" },
-    'features/mode 0 beyond the prefetch': { outcome: '[m5/2, m6/1, m7/1]', reason: UNSEEN },
-    'features/mode 1 beyond the prefetch': { outcome: '[m6/1, m7/1]', reason: UNSEEN },
-    'features/mode 2 beyond the prefetch': { outcome: '[m5/2, m6/1, m7/1]', reason: UNSEEN },
-    'features/mode 3 beyond the prefetch': { outcome: '[m6/1, m7/1]', reason: UNSEEN },
-    'features/mode 101 beyond the prefetch': { outcome: '[m0/1, m1/1, m2/1, m3/1, m5/1, m6/1, m7/1]', reason: 'in this mode the client does not report which messages the application has seen' },
-    'features/deleted temporary queue': { outcome: 'InvalidDestinationException', reason: 'ActiveMQ gives a general error' },
-    'shared/volatile: another selector while active': { outcome: 'JMSException', reason: 'Artemis closes the connection' },
+    'features/deleted temporary queue': {
+      outcome: 'InvalidDestinationException',
+      reason: 'ActiveMQ gives a general error',
+    },
+    'shared/volatile: another selector while active': {
+      outcome: 'JMSException',
+      reason: 'Artemis closes the connection',
+    },
   },
   async start(nodes) {
     const cluster = await startCluster({ faults: false, nodes, protocols: 'amqp' });
