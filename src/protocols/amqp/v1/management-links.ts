@@ -4,7 +4,7 @@ import { writeComposite } from './codec/composites.ts';
 import { Encoder } from './codec/encoder.ts';
 import { bodyValue, readSections } from './codec/sections.ts';
 import { Section } from './codec/spec.ts';
-import { caught, Fault, mapOf } from './codec/values.ts';
+import { caught, Code, Fault, mapOf } from './codec/values.ts';
 import type { Value } from './codec/values.ts';
 import { noMemory } from './faults.ts';
 import { IncomingLink } from './incoming-link.ts';
@@ -19,6 +19,8 @@ import type { Payload } from './transfers.ts';
 const CREDIT = 8;
 const REQUEST_BYTES_MAX = 128 << 10;
 const PAIRED = new Map([['paired', true]]);
+/** RabbitMQ's Python client puts this in front of the properties of a request without a body. */
+const NULL_BODY = Buffer.from([Code.described, Code.smallUlong, Section.value, Code.null]);
 const EMPTY = Buffer.alloc(0);
 
 interface Answer {
@@ -27,7 +29,8 @@ interface Answer {
   readonly onDone: () => void;
 }
 
-function readRequest(bytes: Buffer): Request & { readonly id: Value } {
+function readRequest(given: Buffer): Request & { readonly id: Value } {
+  const bytes = given.subarray(0, NULL_BODY.length).equals(NULL_BODY) ? given.subarray(NULL_BODY.length) : given;
   const sections = readSections(bytes);
   const { subject, to, messageId = null } = sections.properties ?? {};
   if (subject == null || to == null) throw new Fault('invalid-field', "a management request needs 'subject' and 'to'");

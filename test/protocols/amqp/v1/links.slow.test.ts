@@ -254,6 +254,21 @@ it('manages queues, exchanges and bindings', () =>
     expect((await request('DELETE', '/exchanges/x')).status).toBe(204);
   }));
 
+it("answers a request of RabbitMQ's Python client, whose null body precedes its properties", () =>
+  scene({}, async ({ connect, pause }) => {
+    const session = (await connect()).begin();
+    const pair = { name: 'pair', properties: new Map([['paired', true]]) };
+    const [requests, responses] = [
+      await session.sender('/management', pair),
+      await session.receiver('/management', pair),
+    ];
+    await responses.flow(1);
+    const request = encodeMessage({ properties: { messageId: 'id', subject: 'GET', to: '/queues/none' }, value: null });
+    await requests.send(Buffer.concat([request.subarray(-4), request.subarray(0, -4)]));
+    await pause();
+    expect(responses.deliveries).toMatchObject([{ properties: { subject: '404', correlationId: 'id' } }]);
+  }));
+
 it('reads a stream from an offset, through filters, and drains it', () =>
   scene({ nodes: 3 }, async ({ connect, declare, drain }) => {
     const client = await connect();
