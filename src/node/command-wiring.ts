@@ -8,6 +8,7 @@ import { checkingNodes, emptyImage, hasReachedFloor } from '../cluster/metadata/
 import { CLIENT_SETTINGS, REQUEST_TIMEOUT } from '../partition/index.ts';
 import type { Needs } from './builder-context.ts';
 import { contactOf, controllerSettings, suspectOf } from './controller-wiring.ts';
+import { markingCopies } from './mirror-commands.ts';
 import { checkingStore } from './tier-commands.ts';
 
 export function makeController(parts: Needs<'rpc' | 'transport' | 'versions'>): Controller {
@@ -54,7 +55,7 @@ export function commandPort(parts: Needs): CommandPort {
     submit: (command, timeout) =>
       parts.later.client.ask(command, timeout, command.kind === 'allocate-producer-ids' ? 'repeatable' : 'once'),
   };
-  const direct = checkingStore(awaitingNodes(once, parts.options.ports.clock), parts);
+  const direct = markingCopies(checkingStore(awaitingNodes(once, parts.options.ports.clock), parts), parts);
   return {
     submit(command, timeout) {
       if (command.kind === 'elect-leaders' && command.election === 'unclean')

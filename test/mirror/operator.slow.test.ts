@@ -90,6 +90,7 @@ it('refuses to delete a copy that would return at once, and warns of one that re
   expect(await api.send('DELETE /topics/t')).toMatchObject(refusal);
   expect(await api.send('POST /preview/topics/t/delete')).toMatchObject(refusal);
   await expect(notesOf('t')).rejects.toThrow('mirror m copies t again at once');
+  await expect(rig.wait(rig.target.admin.deleteTopic('t'))).rejects.toThrow('mirror m copies t again at once');
   expect(await rig.target.read('t')).toEqual(['0:a', '1:b']);
 
   await run(setMirror, 'update', 'm', {

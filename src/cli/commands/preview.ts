@@ -46,7 +46,7 @@ async function fetchPreview(
   }
 }
 
-/** Only the HTTP API refuses what a mirror would undo, so the command must not go on through the Kafka port. */
+/** Only the HTTP API refuses the changes to groups that a mirror would undo, so the command must not go on through the Kafka port. */
 function isUndoneByMirror({ cause }: CliError): boolean {
   return (cause as { readonly mirror?: string } | undefined)?.mirror !== undefined;
 }

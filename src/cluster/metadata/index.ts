@@ -226,7 +226,7 @@ export type { ShareConfig } from './share-config.ts';
 export { IMPORT_KINDS, isSameOwner, readOnlyReason } from './topic-import.ts';
 export type { ImportOwner } from './topic-import.ts';
 export type { BackupHold } from './backups.ts';
-export { mirrorCopyOf } from './mirror-copies.ts';
+export { copyDeletion, mirrorCopyOf, mirrorOfCopy, mirrorSelects } from './mirror-copies.ts';
 export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from './mirrors.ts';
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
 export { ID_MARGINS, isTermJump, skipSchemaIds, TERM_JUMP } from './id-margins.ts';

@@ -9,6 +9,7 @@ import { metadataCost, replicaCost, topicDetailsCost } from '../../memory/index.
 import {
   brokerConfig,
   collisionKey,
+  copyDeletion,
   deadLetterSources,
   DEFAULT_REDUNDANCY,
   ID_BASE_MAX,
@@ -22,6 +23,7 @@ import {
   invalidTopicName,
   isSameOwner,
   keyLimitAgainstGrowth,
+  mirrorOfCopy,
   nextIdBase,
   placementOf,
   preferredRacks,
@@ -487,6 +489,8 @@ export type TopicRef = { readonly kind: 'name'; readonly name: string } | { read
 export interface DeleteTopics {
   readonly kind: 'delete-topics';
   readonly topics: readonly TopicRef[];
+  /** The copies that their mirrors' patterns select. The sender matches those, since the engine loads asynchronously. */
+  readonly selected?: readonly { readonly topicId: string; readonly mirrorVersion: number }[];
 }
 
 export interface DeletedTopic {
@@ -498,6 +502,7 @@ export const DELETE_TOPICS: AdminEntry<DeleteTopics, readonly ItemResult<Deleted
   sender: 'admin',
   fields: () => ({
     topics: is.list(is.union<TopicRef>({ name: is.object({ name: is.text }), id: is.object({ id: is.text }) })),
+    selected: is.optional(is.list(is.object({ topicId: is.name, mirrorVersion: is.natural }))),
   }),
   decide: decideDeleteTopics,
 };
@@ -509,11 +514,14 @@ export function decideDeleteTopics(
   const records: MetadataRecord[] = [];
   const find = (ref: TopicRef): Topic | undefined =>
     ref.kind === 'id' ? image.topicsById.get(ref.id) : image.topicsByName.get(ref.name);
+  const versions = new Map(command.selected?.map(({ topicId, mirrorVersion }) => [topicId, mirrorVersion]));
   const twice = repeated(command.topics.flatMap((ref) => find(ref)?.id ?? []));
   const answer = command.topics.map((ref): ItemResult<DeletedTopic> => {
     const topic = find(ref);
     if (topic === undefined) return { kind: 'refused', refusal: unknownTopic(ref) };
     if (twice.has(topic.id)) return { kind: 'refused', refusal: refuseRepeated(`topic ${topic.name}`) };
+    const undone = refuseCopied(image, topic, versions.get(topic.id));
+    if (undone !== null) return { kind: 'refused', refusal: undone };
     records.push({ kind: 'topic-removed', topicId: topic.id });
     return done({ topicId: topic.id, name: topic.name });
   });
@@ -524,6 +532,13 @@ export function decideDeleteTopics(
     if (delays !== null && !removedIds.has(delays.id)) records.push({ kind: 'topic-removed', topicId: delays.id });
   }
   return { records, answer };
+}
+
+/** @param selectedAt the version of its mirror whose patterns select it. A later one may have excluded it. */
+function refuseCopied(image: MetadataImage, topic: Topic, selectedAt: number | undefined): Refusal | null {
+  const mirror = mirrorOfCopy(image, topic);
+  const deletion = mirror !== undefined && mirror.version === selectedAt ? copyDeletion(mirror, topic.name) : null;
+  return deletion?.kind === 'refused' ? refusal('invalid-request', deletion.text) : null;
 }
 
 function unknownTopic(ref: TopicRef): Refusal {

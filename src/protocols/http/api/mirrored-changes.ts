@@ -1,5 +1,5 @@
-/** Refuses the changes to groups and topics that a mirror would undo within seconds. The controller refuses those to configs. */
-import { mirrorErrorOf } from '../../../cluster/metadata/index.ts';
+/** Refuses the changes to groups and topics that a mirror would undo within seconds. The controller refuses those to topics on all ports. */
+import { copyDeletion, mirrorOfCopy, mirrorSelects } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { COPIES_GROUP } from '../../../mirror/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
@@ -25,20 +25,11 @@ export async function refuseMirroredGroup(
   return 'not-copied';
 }
 
-/**
- * Deleting a copy that has failed, or whose mirror is paused, is how an operator has it copied anew.
- * Resolves to a warning for those, and to null if no mirror brings the topic back.
- */
-export async function refuseMirroredDeletion({ node }: ApiCall, { name, importing }: Topic): Promise<string | null> {
-  const mirror = importing?.kind === 'mirror' ? node.image().mirrors.get(importing.name) : undefined;
-  if (mirror === undefined || mirror.phase === 'forcing') return null;
-  const matches = async (pattern: string | null): Promise<boolean> =>
-    pattern !== null && (await node.options.ports.patterns.compile(pattern))?.(name) === true;
-  if (!(await matches(mirror.settings.topicPattern)) || (await matches(mirror.settings.excludePattern))) return null;
-  const again = `mirror ${mirror.name} copies ${name} again`;
-  if (mirror.phase === 'paused') return `${again} when it is resumed`;
-  const entry = mirror.topics.get(name);
-  if (entry !== undefined && mirrorErrorOf(entry) !== null) return `${again} if the source has it`;
-  const advice = 'exclude it with `flotilla mirror update` first, or pause the mirror if you want a new copy';
-  throw new ApiError(409, `${again} at once: ${advice}`, { mirror: mirror.name });
+/** Says beforehand what the controller decides. Resolves to a warning if a mirror may bring the topic back later. */
+export async function refuseMirroredDeletion({ node }: ApiCall, topic: Topic): Promise<string | null> {
+  const mirror = mirrorOfCopy(node.image(), topic);
+  if (mirror === undefined || !(await mirrorSelects(node.options.ports.patterns, mirror, topic.name))) return null;
+  const deletion = copyDeletion(mirror, topic.name);
+  if (deletion?.kind === 'refused') throw new ApiError(409, deletion.text, { mirror: mirror.name });
+  return deletion?.text ?? null;
 }
