@@ -28,6 +28,26 @@ export function hasFailedWait(errors: readonly ErrorDetails[]): boolean {
   return last?.worker === null && (last.name === 'ChildFailed' || last.name === 'WaitTimedOut');
 }
 
+/** The topic id says nothing to a reader who may not describe the queue, and never names a later queue of the same name. */
+export interface ChildPlace {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** The stack of a `ChildFailed` error. */
+export function childStack({ topicId, partition, offset }: ChildPlace): string {
+  return `    at topic id ${topicId}, partition ${partition}, offset ${offset}`;
+}
+
+/** Null unless the error is that of a wait, and has a {@link childStack}. */
+export function failedChildOf({ name, worker, stack }: ErrorDetails): ChildPlace | null {
+  if (name !== 'ChildFailed' || worker !== null) return null;
+  const [, topicId, partition, offset] =
+    /^ {4}at topic id (\S+), partition (\d{1,9}), offset (\d{1,15})$/.exec(stack ?? '') ?? [];
+  return topicId === undefined ? null : { topicId, partition: Number(partition), offset: Number(offset) };
+}
+
 /** On a child, whose worker must send its result whether or not the queue keeps results. */
 export const CHILD_HEADER: RecordHeader = textHeader(`${ROUTING_HEADER_PREFIX}child`, '');
 const STAGE_HEADER = `${ROUTING_HEADER_PREFIX}stage`;

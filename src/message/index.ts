@@ -125,6 +125,8 @@ export {
   readStage,
   stageHeader,
   WAIT_LIMITS,
+  childStack,
+  failedChildOf,
 } from './child-jobs.ts';
 export type { FailurePolicy, Stage } from './child-jobs.ts';
 export type {

@@ -9,7 +9,6 @@ import { Subject } from '../parts/subject.tsx';
 import { PAGE_ROWS, useOffset } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { whole } from '../state/figure.ts';
 import { clipped, count, time, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
@@ -17,7 +16,6 @@ import { Cancel, Kick, Remove, Retry } from './job-actions.tsx';
 import { Children } from './job-relatives.tsx';
 import { AttemptErrors, Reported, StateBadge } from './queue-job.tsx';
 import { JobTrace } from './queue-trace.tsx';
-import { deadLetterCount } from './queues.tsx';
 
 type Job = Api<'Job'>;
 
@@ -30,10 +28,9 @@ interface Shown {
 const FINISHED = ['completed', 'failed', 'removed'];
 const CAUSES: Readonly<Record<string, string>> = { deleted: 'cancelled', acked: 'acknowledged' };
 
-function Actions({ place, job, relatives, queueHasLetters }: Shown & { queueHasLetters: boolean }): VNode {
+function Actions({ place, job, relatives }: Shown): VNode {
   const { state } = job;
-  // While the queue's history has its message, the node does not look for its dead letter.
-  const hasDeadLetter = job.hasDeadLetter || (state === 'failed' && job.message !== null && queueHasLetters);
+  const mayHaveLetter = job.hasDeadLetter !== false;
   const target = { ...place, state };
   const isHeldByParent = job.inTree && (relatives === null || relatives.parent !== null);
   // The children are listed with the buried and waiting ones first.
@@ -43,9 +40,9 @@ function Actions({ place, job, relatives, queueHasLetters }: Shown & { queueHasL
   return (
     <>
       {state !== 'forwarding' && !FINISHED.includes(state) && <Cancel {...target} isDeadLetter={job.origin !== null} />}
-      {FINISHED.includes(state) && !isHeldByParent && <Remove {...target} hasDeadLetter={hasDeadLetter} />}
+      {FINISHED.includes(state) && !isHeldByParent && <Remove {...target} hasDeadLetter={mayHaveLetter} />}
       {(state === 'delayed' || state === 'buried') && <Kick {...target} />}
-      {(hasDeadLetter || (state === 'waiting' && mayRepair)) && <Retry {...target} />}
+      {(mayHaveLetter || (state === 'waiting' && mayRepair)) && <Retry {...target} />}
     </>
   );
 }
@@ -58,6 +55,7 @@ function Moment({ label, at }: { label: string; at: number | null }): VNode {
 
 function Figures({ job }: Pick<Shown, 'job'>): VNode {
   const { state, cause, dueAt, finishedAt, message } = job;
+  const isOwnLetter = job.origin === null && message?.headers.some(({ key }) => key === 'flotilla-dead-letter-reason') === true;
   const note = state === 'waiting' ? 'for its children' : (CAUSES[cause] ?? cause);
   return (
     <div class="stats">
@@ -67,7 +65,7 @@ function Figures({ job }: Pick<Shown, 'job'>): VNode {
       ) : (
         <Stat label="Attempts" value={count(job.attempts)} note="deliveries" />
       )}
-      {message !== null && !job.hasDeadLetter && <Moment label="Sent" at={message.timestamp} />}
+      {message !== null && !isOwnLetter && <Moment label="Sent" at={message.timestamp} />}
       {dueAt !== null && <Moment label={state === 'waiting' ? 'Times out' : 'Due'} at={dueAt} />}
       {finishedAt !== null && <Moment label="Finished" at={finishedAt} />}
     </div>
@@ -133,7 +131,6 @@ function PlacedJob({ id, at }: { id: string; at: JobPlace }): VNode {
     job?.inTree === true ? apiUrl(['jobs', topic, 'relatives'], page) : null,
     2000,
   );
-  const queueHasLetters = !queue.data || !counts || whole(deadLetterCount(queue.data, counts)) !== 0;
   const badges = (
     <>
       {job && <StateBadge state={job.state} />}
@@ -153,7 +150,7 @@ function PlacedJob({ id, at }: { id: string; at: JobPlace }): VNode {
       <Heading parent="Queues" title={id} badges={badges}>
         {job && (
           <Subject of={counts}>
-            <Actions place={{ ...at, group }} job={job} relatives={tree.data} queueHasLetters={queueHasLetters} />
+            <Actions place={{ ...at, group }} job={job} relatives={tree.data} />
           </Subject>
         )}
       </Heading>

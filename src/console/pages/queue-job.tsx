@@ -56,15 +56,6 @@ export function Stack({ of }: { of: { name: string; message: string; stack: stri
 const titleOf = (error: Api<'AttemptErrors'>[number]): string =>
   isWaitError(error) ? 'Its wait' : `Attempt ${error.attempt}`;
 
-function FailedChild({ error }: { error: Api<'AttemptErrors'>[number] }): VNode | null {
-  const [id] = (isWaitError(error) && /[\w.-]+:\d+:\d+/.exec(error.message)) || [];
-  return id === undefined ? null : (
-    <p>
-      The child: <JobLink id={id} />
-    </p>
-  );
-}
-
 export function AttemptErrors({ errors }: { errors: Api<'AttemptErrors'> }): VNode {
   return (
     <>
@@ -78,7 +69,7 @@ export function AttemptErrors({ errors }: { errors: Api<'AttemptErrors'> }): VNo
             </span>
           </header>
           <Stack of={error} />
-          <FailedChild error={error} />
+          {error.child !== undefined && (<p>The child: <JobLink id={error.child} /></p>)}
         </section>
       ))}
     </>

@@ -7,19 +7,19 @@ import { READ } from './operation.ts';
 import type { Operation } from './operation.ts';
 import { partitionOf } from './partitions.ts';
 
-export const jobs: Operation<JobQuery & { readonly partition: number }, Jobs> = {
+export const jobs: Operation<JobQuery & { readonly partition: number; readonly findsLetters?: boolean }, Jobs> = {
   permission: { ...READ, withoutVhostGrants: true },
   allowsInternal: true,
   check: (_call, { offsets }) =>
     offsets.map((offset) => outOfRange({ offset })).find((error) => error !== null) ?? null,
-  async run(call, { partition, offsets, waitMs }) {
+  async run(call, { partition, offsets, waitMs, findsLetters }) {
     const found = await call.context.queues.calls.jobs(
       partitionOf(call, partition),
       { group: call.group, offsets, waitMs },
       REQUEST_TIMEOUT_MS + (waitMs ?? 0),
     );
     if (found.kind === 'error' || waitMs !== null) return found;
-    return mapResult(await withLetters(call, partition, found.value.jobs), (all) => ({ ...found.value, jobs: all }));
+    return mapResult(await withLetters(call, partition, found.value.jobs, findsLetters), (all) => ({ ...found.value, jobs: all }));
   },
   audit: null,
 };

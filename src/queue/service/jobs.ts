@@ -6,6 +6,8 @@ export interface Job extends engine.JobStatus {
   /** Set for an unfinished message and for one in the history, unless the query waits. */
   readonly message: StoredMessage | null;
   readonly dueAt: number | null;
+  /** Set for a failed job whose dead letter was looked for. `unknown`: only a search could tell. */
+  readonly letter?: 'found' | 'missing' | 'unknown';
 }
 
 export interface Jobs {

@@ -154,17 +154,17 @@ describe('a job', () => {
     await heading('videos:0:0');
   });
 
-  it('that failed through a child of its own queue leads to it, and can be retried', async () => {
+  it('that failed through a child of another queue leads to it, and can be retried', async () => {
     const { id } = await videos.send('second');
     const [parent] = await videos.receive({ wait: 30_000 });
-    await parent.waitFor('publish', [{ queue: videos, value: 'doomed' }]);
-    await visit('queues/videos');
+    await parent.waitFor('publish', [{ queue: encodes, value: 'doomed' }]);
+    await visit('queues/encodes');
     await act(row('doomed').getByRole('button', { name: 'Cancel job' }), {}, 'Cancel the job');
     await closed();
     await visit(`jobs/${id}`);
     await shows('State', /^failed$/);
     await shows('Attempts', /^1$/);
-    await page.getByRole('region', { name: 'Its wait' }).getByRole('link', { name: 'videos:0:' }).waitFor();
+    await page.getByRole('region', { name: 'Its wait' }).getByRole('link', { name: 'encodes:0:' }).waitFor();
     await act('Retry', {}, 'Run again');
     expect((await api('POST', 'queues/videos/receive?wait=30s')).messages[0].value).toBe('second');
     await closed();

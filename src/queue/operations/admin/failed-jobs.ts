@@ -52,17 +52,26 @@ async function readLetter({ context }: Call, letter: FoundLetter): Promise<Resul
   return ok({ ...job, message: { ...found.message, ...letter.origin } });
 }
 
-/** Adds the jobs and the messages that only dead letters have. The result may stop early. */
+function merged(job: Job, failed: Job | null, mayBeMissed: boolean): Job {
+  if (failed === null) return { ...job, letter: mayBeMissed ? 'unknown' : 'missing' };
+  return { ...(job.state === 'unknown' ? failed : job), message: job.message ?? failed.message, letter: 'found' };
+}
+
+/**
+ * Adds the jobs and the messages that only dead letters have. The result may stop early.
+ * @param findsAll it also looks for the letters of failed jobs whose messages the history has
+ */
 export async function withLetters(
   call: Call,
   partition: number,
   jobs: readonly Job[],
+  findsAll = false,
 ): Promise<Result<readonly Job[]>> {
-  const lacking = jobs.filter(({ state, message }) => state === 'unknown' || (state === 'failed' && message === null));
+  const lacking = jobs.filter(({ state, message }) => state === 'unknown' || (state === 'failed' && (findsAll || message === null)));
   if (lacking.length === 0) return ok(jobs);
   const places = lacking.map(({ offset }) => ({ partition, offset }));
   const found = await LetterFinder.of(call.context).find(call, readableQueues(call), places);
-  if (found.kind === 'error') return lacking.some(({ state }) => state === 'unknown') ? found : ok(jobs);
+  if (found.kind === 'error') return lacking.some(({ state }) => state === 'unknown') ? found : ok(jobs.map((job) => (lacking.includes(job) ? { ...job, letter: 'unknown' } : job)));
   const letters = new Map(lacking.map((job, at) => [job, found.value.letters[at] ?? null]));
   const filled: Job[] = [];
   let room = RESPONSE_BYTES_MAX;
@@ -70,8 +79,7 @@ export async function withLetters(
     const letter = letters.get(job) ?? null;
     const read = letter === null || letter.isLeaving ? ok(null) : await readLetter(call, letter);
     if (read.kind === 'error') return read;
-    const failed = read.value;
-    const whole = failed === null ? job : job.state === 'unknown' ? failed : { ...job, message: failed.message };
+    const whole = letters.has(job) ? merged(job, read.value, letter === null && found.value.isPartial) : job;
     room -= whole.message === null ? 0 : payloadBytes(whole.message);
     if (room < 0 && filled.length > 0) break;
     filled.push(whole);

@@ -6,7 +6,7 @@
  */
 import { assert } from '../../../../raft/index.ts';
 import { metadataClock } from '../../../cluster/metadata/index.ts';
-import { errorDetails } from '../../../message/index.ts';
+import { childStack, errorDetails } from '../../../message/index.ts';
 import type { ErrorDetails } from '../../../message/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { ChildBatch, FoundClaim, Subscription, Wait, WaitingPosition, WaitListener } from '../../engine/index.ts';
@@ -53,14 +53,15 @@ export function askClaim(
 function childFailure(wait: Wait, at: number, answer: ClaimAnswer | null, parentTopic: string): ErrorDetails | null {
   const batch = wait.batches[at];
   if (batch === undefined || answer === null || (answer !== 'missing' && answer.failure === null)) return null;
-  const { topic, partition, first } = batch;
+  const { topic, topicId, partition, first } = batch;
   const [offset, failure] = answer === 'missing' ? [first, 'lost'] : [answer.firstFailed ?? first, answer.failure];
   const index = [...wait.order.keys()].filter((each) => wait.order[each] === at)[offset - first];
   const child =
     topic === parentTopic
       ? `${topic}:${partition}:${offset}`
       : `at index ${index} (partition ${partition}, offset ${offset})`;
-  return errorDetails({ name: 'ChildFailed', message: `child ${child} failed (${failure})` });
+  const stack = childStack({ topicId, partition, offset });
+  return errorDetails({ name: 'ChildFailed', message: `child ${child} failed (${failure})`, stack });
 }
 
 export class WaitKeeper implements WaitListener {

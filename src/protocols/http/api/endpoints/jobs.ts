@@ -26,6 +26,7 @@ import {
   PEEK_STATES,
   SubscriptionGroup,
 } from '../schemas/index.ts';
+import { shownErrors } from '../shown-errors.ts';
 import { childQueue } from './job-relatives.ts';
 import { milliseconds, shown } from './messages.ts';
 
@@ -61,9 +62,9 @@ function jobJson(call: ApiCall, partition: number, found: FoundJob, keeper?: str
     letter.origin.partition === partition &&
     letter.origin.offset === offset;
   return {
-    hasDeadLetter: isOwn,
+    hasDeadLetter: found.letter === 'unknown' && state === 'failed' ? null : isOwn || found.letter === 'found',
     origin: letter === null || isOwn ? null : { id: messageId(letter.origin), group: letter.group },
-    ...{ partition, offset, state, cause: cause ?? '', attempts, dueAt, finishedAt, errors: [...errors] },
+    ...{ partition, offset, state, cause: cause ?? '', attempts, dueAt, finishedAt, errors: shownErrors(call, errors) },
     ...(found.label ?? labelOf(found.message?.headers ?? [])),
     inTree: found.isInTree === true,
     progress: reportJson('value' in progress ? progress.value : undefined),
@@ -102,7 +103,7 @@ const job = endpoint({
     }
     const [{ partition }, offsets] = [position, [position.offset]];
     if (leftMs > 0) valueOf(await operations.run('jobs', source, { partition, offsets, waitMs: leftMs }));
-    const [found] = valueOf(await operations.run('jobs', source, { partition, offsets, waitMs: null })).jobs;
+    const [found] = valueOf(await operations.run('jobs', source, { partition, offsets, waitMs: null, findsLetters: true })).jobs;
     if (found === undefined || found.cause === null)
       throw new ApiError(404, `no such message: a finished one is kept only for queue.results.ms`);
     return jobJson(call, partition, found);

@@ -27,6 +27,7 @@ import {
 } from '../queue-calls.ts';
 import * as schemas from '../schemas/index.ts';
 import { Count, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
+import { shownErrors } from '../shown-errors.ts';
 import { hasEnded } from '../sessions.ts';
 import { settleReport } from '../settle-report.ts';
 import { asConsumer, parseEach, produceAll, rawRecord } from './records.ts';
@@ -103,7 +104,7 @@ export function shownPeeked(
     const letter = readDeadLetter(headers);
     const deadLetter = letter && {
       ...letter,
-      errors: [...letter.errors],
+      errors: shownErrors(call, letter.errors),
       origin: { ...letter.origin, ...namesOf(call, letter.origin.topic) },
     };
     return {
@@ -115,7 +116,7 @@ export function shownPeeked(
       dueAt,
       lockLeftMs,
       runMs: runMs ?? null,
-      errors: [...errors],
+      errors: shownErrors(call, errors),
       deadLetter,
     };
   };
