@@ -17,7 +17,9 @@ export function markingCopies(commands: CommandPort, parts: Needs): CommandPort 
         );
       });
       if (checks.length === 0) return commands.submit(command, timeout);
-      return Promise.all(checks).then((selected) => commands.submit({ ...command, selected: selected.flat() }, timeout));
+      return Promise.all(checks).then((selected) =>
+        commands.submit({ ...command, selected: selected.flat() }, timeout),
+      );
     },
   };
 }

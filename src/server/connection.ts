@@ -25,7 +25,7 @@ import type { ResponseMemory } from './response-memory.ts';
 import type { SessionDetails } from './session-details.ts';
 import type { SessionMemory } from './session-memory.ts';
 import { isForced } from './session.ts';
-import type { CloseCause, ConsumerInfo, Session } from './session.ts';
+import type { CloseCause, ConsumerInfo, ExclusiveQueue, Session } from './session.ts';
 
 export interface ConnectionLimits {
   /** Includes the time for which a starting node holds logins back. */
@@ -262,6 +262,10 @@ export class ClientConnection implements ConnectionInfo {
 
   consumers(): readonly ConsumerInfo[] {
     return [...(this.#session.consumers?.() ?? [])];
+  }
+
+  exclusiveQueues(): readonly ExclusiveQueue[] {
+    return this.#session.exclusiveQueues?.() ?? [];
   }
 
   details(): SessionDetails | null {

@@ -5,7 +5,7 @@ import { hostOf } from '../security/index.ts';
 import type { Principal } from '../security/index.ts';
 import type { ClientWork } from './client-work.ts';
 import type { SessionDetails } from './session-details.ts';
-import type { CloseCause, ConsumerInfo } from './session.ts';
+import type { CloseCause, ConsumerInfo, ExclusiveQueue } from './session.ts';
 
 export interface ListenerPort {
   readonly host: string;
@@ -37,6 +37,7 @@ export interface ConnectionInfo {
   /** Absent for HTTP. */
   readonly budget?: Pick<WorkBudget, 'usedMs' | 'waitedMs'>;
   consumers(): readonly ConsumerInfo[];
+  exclusiveQueues?(): readonly ExclusiveQueue[];
   details?(): SessionDetails | null;
   close(cause: CloseCause): void;
 }

@@ -16,7 +16,7 @@ export type { ListenerPort } from './connections.ts';
 export type { Reader, ReadTurns } from './read-turns.ts';
 export { OrderedReplies } from './replies.ts';
 export { isForced } from './session.ts';
-export type { CloseCause, ConsumerInfo, Session } from './session.ts';
+export type { CloseCause, ConsumerInfo, ExclusiveQueue, Session } from './session.ts';
 export { startHeartbeat } from './heartbeat.ts';
 export { CONSUMER_BYTES, MemoryCharge, noSessionMemory, UNACKNOWLEDGED_BYTES } from './memory-charge.ts';
 export { shownFields } from './session-details.ts';

@@ -37,6 +37,15 @@ export interface ConsumerInfo {
   readonly unacknowledged: number;
 }
 
+/** A queue that ends with its connection. */
+export interface ExclusiveQueue {
+  readonly name: string;
+  /** Its key in the routing table. */
+  readonly topic: string;
+  /** Ready or unacknowledged. */
+  readonly messages: number;
+}
+
 /** One protocol's codec and state for one connection. The connection calls it; `read` and `start` are never re-entered. */
 export interface Session<Request = unknown> {
   /** Where large requests are received. The session must `hold` each of them. */
@@ -87,6 +96,7 @@ export interface Session<Request = unknown> {
   /** Called once. Releases what the client holds. What it writes is still sent. */
   onClose(cause: CloseCause): void;
   consumers?(): Iterable<ConsumerInfo>;
+  exclusiveQueues?(): readonly ExclusiveQueue[];
   /** Null unless it has opened a virtual host. */
   details?(): SessionDetails | null;
 }

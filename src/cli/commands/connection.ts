@@ -7,6 +7,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { bytesText, counted, table } from '../output.ts';
+import { previewed } from './preview.ts';
 import { durationText } from './queue-output.ts';
 
 const PAGE_ROWS = 1000;
@@ -119,7 +120,17 @@ export async function closeConnections(
 ): Promise<void> {
   if (ids.length > 0 === (user !== undefined))
     throw new CliError(EXIT.usage, 'specify either connection ids or --of-user', 'see `flotilla connection list`');
-  const body = JSON.stringify({ ...(user === undefined ? { ids } : { user }), reason });
+  const choice = user === undefined ? { ids } : { user };
+  await previewed(context, { path: ['connections', 'close'], body: choice }, () => close(context, choice, reason));
+}
+
+async function close(
+  context: CliContext,
+  choice: { readonly ids?: readonly string[]; readonly user?: string },
+  reason: string | undefined,
+): Promise<void> {
+  const { ids = [], user } = choice;
+  const body = JSON.stringify({ ...choice, reason });
   const result = (await context.access.api('POST', apiPath(['connections', 'close']), body)) as Static<
     typeof Schemas.ClosedConnections
   >;

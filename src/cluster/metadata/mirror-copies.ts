@@ -25,12 +25,16 @@ export async function mirrorSelects(patterns: TopicPatterns, { settings }: Mirro
  * What follows the deletion of a copy that the mirror selects. Null if nothing brings it back.
  * Deleting one that has failed, or whose mirror is paused, is how an operator has it copied anew.
  */
-export function copyDeletion(mirror: Mirror, topic: string): { readonly kind: 'allowed' | 'refused'; readonly text: string } | null {
+export function copyDeletion(
+  mirror: Mirror,
+  topic: string,
+): { readonly kind: 'allowed' | 'refused'; readonly text: string } | null {
   if (mirror.phase === 'forcing') return null;
   const again = `mirror ${mirror.name} copies ${topic} again`;
   if (mirror.phase === 'paused') return { kind: 'allowed', text: `${again} when it is resumed` };
   const entry = mirror.topics.get(topic);
-  if (entry !== undefined && mirrorErrorOf(entry) !== null) return { kind: 'allowed', text: `${again} if the source has it` };
+  if (entry !== undefined && mirrorErrorOf(entry) !== null)
+    return { kind: 'allowed', text: `${again} if the source has it` };
   const advice = 'exclude it with `flotilla mirror update` first, or pause the mirror if you want a new copy';
   return { kind: 'refused', text: `${again} at once: ${advice}` };
 }

@@ -7,7 +7,7 @@ import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api, Query } from '../state/api.ts';
-import { byteRate, clipped, count, counted, short, time } from '../state/format.ts';
+import { byteRate, clipped, count, short, time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { usePlace } from '../state/router.ts';
 
@@ -21,8 +21,7 @@ const traffic = (messages: number, bytes: number): VNode => (
   </div>
 );
 
-function Close({ id, address, node, consumers, consumerCount }: Connection): VNode {
-  const held = consumers.reduce((sum, { unacknowledged }) => sum + unacknowledged, 0);
+function Close({ id, address, node }: Connection): VNode {
   const close: Submit = async (fields, send) => {
     const body = { ids: [id], reason: fields('reason') || undefined };
     const { closed, missingNodes } = await send<Api<'ClosedConnections'>>(apiUrl(['connections', 'close']), {
@@ -41,12 +40,9 @@ function Close({ id, address, node, consumers, consumerCount }: Connection): VNo
       title={`Close the connection from ${address}`}
       danger
       submit="Close it"
+      effects={{ path: ['connections', 'close'], body: { ids: [id] } }}
       onSubmit={close}
     >
-      <p>
-        This stops {counted(consumerCount, 'consumer')}, and returns {consumers.length < consumerCount && 'at least '}
-        {counted(held, 'unacknowledged message')}. Its exclusive queues are deleted with their messages.
-      </p>
       <Field label="Reason" name="reason" hint="none" />
     </Action>
   );

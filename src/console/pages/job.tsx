@@ -55,7 +55,8 @@ function Moment({ label, at }: { label: string; at: number | null }): VNode {
 
 function Figures({ job }: Pick<Shown, 'job'>): VNode {
   const { state, cause, dueAt, finishedAt, message } = job;
-  const isOwnLetter = job.origin === null && message?.headers.some(({ key }) => key === 'flotilla-dead-letter-reason') === true;
+  const isOwnLetter =
+    job.origin === null && message?.headers.some(({ key }) => key === 'flotilla-dead-letter-reason') === true;
   const note = state === 'waiting' ? 'for its children' : (CAUSES[cause] ?? cause);
   return (
     <div class="stats">

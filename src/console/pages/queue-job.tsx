@@ -69,7 +69,11 @@ export function AttemptErrors({ errors }: { errors: Api<'AttemptErrors'> }): VNo
             </span>
           </header>
           <Stack of={error} />
-          {error.child !== undefined && (<p>The child: <JobLink id={error.child} /></p>)}
+          {error.child !== undefined && (
+            <p>
+              The child: <JobLink id={error.child} />
+            </p>
+          )}
         </section>
       ))}
     </>

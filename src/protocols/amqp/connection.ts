@@ -24,6 +24,7 @@ import type {
   ClientConnection,
   CloseCause,
   ConsumerInfo,
+  ExclusiveQueue,
   Credentials,
   LoginRefusal,
   Session,
@@ -189,6 +190,10 @@ export class AmqpConnection implements Session<Command> {
     if (isListening && kind !== 'done') this.#output.close(0, new AmqpError(reply, text), null);
     this.#release({ name: 'closed' });
     this.#output.flush();
+  }
+
+  exclusiveQueues(): readonly ExclusiveQueue[] {
+    return 'owner' in this.#state ? this.#state.owner.exclusiveQueues() : [];
   }
 
   consumers(): ConsumerInfo[] {

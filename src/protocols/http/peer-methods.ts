@@ -21,6 +21,7 @@ export const REPORTS: {
   clock: withLegacyReport('clock', defineMethod('node.clock', { timeoutMs: REPORT_TIMEOUT_MS })),
   connections: defineMethod('connections.list', { timeoutMs: 2000 }),
   closeConnections: defineMethod('connections.close', { timeoutMs: 2000 }),
+  holdings: defineMethod('connections.holdings', { timeoutMs: 2000 }),
   sessions: defineMethod('connections.sessions', { timeoutMs: 5000 }),
   groupInstance: defineMethod('groups.instance', { timeoutMs: REPORT_TIMEOUT_MS }),
   linkedJobs: defineMethod('queues.linked-jobs', { timeoutMs: 2000, isRequest: (topic) => typeof topic === 'string' }),

@@ -18,7 +18,7 @@ import {
   startHeartbeat,
   UnconfirmedSends,
 } from '../../server/index.ts';
-import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../server/index.ts';
+import type { ClientConnection, CloseCause, ConsumerInfo, ExclusiveQueue, Session } from '../../server/index.ts';
 import { encodeFrame, FRAME_BYTES_MAX, frameTooLarge, nextFrameBytes, readFrame } from './codec/index.ts';
 import type { Command, CommandOf, Draft, Frame } from './codec/index.ts';
 import type { ServerState } from './context.ts';
@@ -147,6 +147,10 @@ export class OpenWireConnection implements Session<Frame> {
     this.#keepAlive?.cancel();
     this.#admission?.close();
     void this.#logOut(kind === 'done' || kind === 'stuck' ? 'lost' : 'forced');
+  }
+
+  exclusiveQueues(): readonly ExclusiveQueue[] {
+    return this.#session?.owner.exclusiveQueues() ?? [];
   }
 
   consumers(): ConsumerInfo[] {

@@ -42,7 +42,7 @@ export class OpenWireSession {
   readonly sender: Sender;
   /** The commands so far may all be repeats after a reconnect. Nobody reads the responses to those. */
   isRestoring: boolean;
-  readonly #owner: Owner;
+  readonly owner: Owner;
   readonly #transactions = new Map<number, Transaction>();
   /** The JMS sessions that have used a transaction. The protocol has no other sign of a session's mode. */
   readonly #transactedSessions = new Set<number>();
@@ -58,7 +58,7 @@ export class OpenWireSession {
     this.subscribers = new Subscribers(this.context);
     this.sender = new Sender(this.context);
     this.isRestoring = client.client.failoverReconnect;
-    this.#owner = owner;
+    this.owner = owner;
   }
 
   /** That another connection may be waiting for. */
@@ -116,15 +116,15 @@ export class OpenWireSession {
 
   /** Rolls back open transactions, returns unacknowledged messages and deletes temporary destinations. */
   async close(ending: Ending): Promise<void> {
-    if (ending === 'forced') this.#owner.reportClose(CLOSED_BY_BROKER);
+    if (ending === 'forced') this.owner.reportClose(CLOSED_BY_BROKER);
     if (ending === 'lost') for (const subscriber of this.subscribers.list()) subscriber.onLost?.();
-    if (typeof ending !== 'number') void this.#owner.close();
+    if (typeof ending !== 'number') void this.owner.close();
     for (const transaction of this.#transactions.values()) transaction.end();
     // This client has not rolled back, so it may not have reported what it received.
     if (this.#transactions.size > 0) this.#transactedSessions.clear();
     this.#transactions.clear();
     await this.#removeConsumers(typeof ending === 'number' ? ending : -1);
-    await this.#owner.close();
+    await this.owner.close();
     this.context.memory.clear();
   }
 

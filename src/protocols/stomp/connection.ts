@@ -18,6 +18,7 @@ import type {
   ClientConnection,
   CloseCause,
   ConsumerInfo,
+  ExclusiveQueue,
   SendFailure,
   Session,
   SessionDetails,
@@ -204,6 +205,10 @@ export class StompConnection implements Session<Frame | Refusal> {
     void this.#session?.close(isForced(cause));
     if (this.#session !== null) this.#countChurn('closed');
     this.#transport.end();
+  }
+
+  exclusiveQueues(): readonly ExclusiveQueue[] {
+    return this.#session?.owner.exclusiveQueues() ?? [];
   }
 
   consumers(): ConsumerInfo[] {

@@ -27,7 +27,7 @@ function settlementOf({ command, headers }: Frame, isRabbitMq: boolean): Settlem
 export class StompSession {
   readonly context: SessionContext;
   readonly subscriptions: Subscriptions;
-  readonly #owner: Owner;
+  readonly owner: Owner;
   /** Its entry in `ServerState.clientIds`. */
   readonly #claim: string | null;
   readonly #sender: Sender;
@@ -60,7 +60,7 @@ export class StompSession {
     const creation = new QueueCreation(client.node, session, owner.vhost);
     const memory = new MemoryCharge(client.connection);
     this.context = { ...client, session, creation, memory, vhost: owner.vhost, clientId };
-    this.#owner = owner;
+    this.owner = owner;
     this.#claim = claim;
     this.#sender = new Sender(this.context);
     this.#unacknowledged = new Unacknowledged(memory, () => this.subscriptions.updateCredit());
@@ -108,7 +108,7 @@ export class StompSession {
       case 'ABORT':
         return this.#transactions.abort(frame);
       case 'DISCONNECT':
-        this.#owner.reportClose(CLOSED_BY_CLIENT);
+        this.owner.reportClose(CLOSED_BY_CLIENT);
         return this.close().then(() => DONE);
       case 'CONNECT':
       case 'STOMP':
@@ -118,9 +118,9 @@ export class StompSession {
 
   /** Discards open transactions, releases unacknowledged messages and deletes temporary queues. */
   close(isForced = false): Promise<void> {
-    if (isForced) this.#owner.reportClose(CLOSED_BY_BROKER);
+    if (isForced) this.owner.reportClose(CLOSED_BY_BROKER);
     if (this.#closing === null && this.#claim !== null) this.context.clientIds.delete(this.#claim);
-    return (this.#closing ??= this.#owner.close());
+    return (this.#closing ??= this.owner.close());
   }
 
   #send(frame: Frame, unconfirmed: Unconfirmed | undefined): Step {

@@ -19,7 +19,10 @@ export const jobs: Operation<JobQuery & { readonly partition: number; readonly f
       REQUEST_TIMEOUT_MS + (waitMs ?? 0),
     );
     if (found.kind === 'error' || waitMs !== null) return found;
-    return mapResult(await withLetters(call, partition, found.value.jobs, findsLetters), (all) => ({ ...found.value, jobs: all }));
+    return mapResult(await withLetters(call, partition, found.value.jobs, findsLetters), (all) => ({
+      ...found.value,
+      jobs: all,
+    }));
   },
   audit: null,
 };

@@ -92,6 +92,8 @@ export interface Routing {
 export interface Owner {
   readonly vhost: string;
   readonly ownsQueues: boolean;
+  /** `messages` includes the unacknowledged ones. */
+  exclusiveQueues(): readonly { readonly name: string; readonly topic: string; readonly messages: number }[];
   /** Cheap. */
   session(): Session;
   /** An error if the user has reached its limit of AMQP channels. */

@@ -20,6 +20,7 @@ import type {
   ClientConnection,
   CloseCause,
   ConsumerInfo,
+  ExclusiveQueue,
   Session,
   SessionDetails,
   ShownFields,
@@ -179,6 +180,10 @@ class Amqp1Connection implements Session<Frame> {
     const fault = new Fault(isForced(cause) ? 'connection:forced' : 'resource-limit-exceeded', cause.message);
     if ('context' in state && cause.kind !== 'done') this.#sendClose(fault);
     this.#output.flush();
+  }
+
+  exclusiveQueues(): readonly ExclusiveQueue[] {
+    return 'context' in this.#state ? this.#state.context.owner.exclusiveQueues() : [];
   }
 
   consumers(): ConsumerInfo[] {

@@ -1,4 +1,7 @@
-/** Refuses the changes to groups and topics that a mirror would undo within seconds. The controller refuses those to topics on all ports. */
+/**
+ * Refuses the changes to groups and topics that a mirror would undo within seconds. The controller refuses those to
+ * topics on all ports.
+ */
 import { copyDeletion, mirrorOfCopy, mirrorSelects } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { COPIES_GROUP } from '../../../mirror/index.ts';

@@ -5,7 +5,7 @@ import type { WorkBudget } from '../../../../storage/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { userName } from '../../../security/index.ts';
 import type { Principal } from '../../../security/index.ts';
-import type { ConnectionInfo } from '../../../server/index.ts';
+import type { ConnectionInfo, ExclusiveQueue } from '../../../server/index.ts';
 import type { NodeServices } from '../../index.ts';
 import { RateSampler } from './rate-sampler.ts';
 import type { Connection, ConnectionTraffic } from './schemas/index.ts';
@@ -15,6 +15,7 @@ type Traffic = Static<typeof ConnectionTraffic>;
 const WINDOW_MIN_MS = 500;
 const WINDOW_MAX_MS = 5000;
 const CONSUMERS_MAX = 100;
+const LARGEST_MAX = 5;
 const NO_TRAFFIC: Traffic = { bytesIn: 0, bytesOut: 0, published: 0, delivered: 0 };
 
 export interface ConnectionQuery {
@@ -33,12 +34,27 @@ export interface ConnectionPage {
   readonly connections: readonly Static<typeof Connection>[];
 }
 
-export interface CloseRequest {
+export interface ConnectionChoice {
   readonly ids: readonly string[];
   readonly user: string | null;
-  readonly message: string;
   /** The address of the operator's own connection, which must carry the response. */
   readonly except: string;
+}
+
+export interface CloseRequest extends ConnectionChoice {
+  readonly message: string;
+}
+
+/** What some connections of one node hold. */
+export interface Holdings {
+  readonly consumers: readonly { readonly topic: string; readonly count: number }[];
+  /** Outside their exclusive queues. */
+  readonly unacknowledged: number;
+  readonly exclusive: {
+    readonly count: number;
+    readonly messages: number;
+    readonly largest: readonly ExclusiveQueue[];
+  };
 }
 
 const userOf = (principal: Principal | null): string | null => (principal === null ? null : userName(principal));
@@ -92,18 +108,46 @@ export class NodeConnections {
   }
 
   /** Returns the ids of those that it closed. */
-  close({ ids, user, message, except }: CloseRequest): readonly string[] {
-    const wanted = new Set(ids);
-    const isWanted = (each: ConnectionInfo): boolean =>
-      user === null ? wanted.has(this.idOf(each)) : userOf(each.principal) === user && each.remote !== except;
-    const closed = this.#node.clients.connections.list().filter(isWanted);
-    for (const each of closed) each.close({ kind: 'operator', message });
+  close(request: CloseRequest): readonly string[] {
+    const closed = this.#chosen(request);
+    for (const each of closed) each.close({ kind: 'operator', message: request.message });
     return closed.map((each) => this.idOf(each));
+  }
+
+  async holdings(choice: ConnectionChoice): Promise<Holdings> {
+    const held = await inSlices(
+      this.#budget,
+      mapRows(this.#chosen(choice), (each) => ({
+        consumers: each.consumers(),
+        queues: each.exclusiveQueues?.() ?? [],
+      })),
+    );
+    const queues = held.flatMap((each) => each.queues).sort((left, right) => right.messages - left.messages);
+    const [consumers, deleted] = [held.flatMap((each) => each.consumers), new Set(queues.map(({ topic }) => topic))];
+    return {
+      consumers: [...Map.groupBy(consumers, ({ topic }) => topic)].map(([topic, { length }]) => ({
+        topic,
+        count: length,
+      })),
+      unacknowledged: consumers.reduce((sum, each) => sum + (deleted.has(each.topic) ? 0 : each.unacknowledged), 0),
+      exclusive: {
+        count: queues.length,
+        messages: queues.reduce((sum, { messages }) => sum + messages, 0),
+        largest: queues.slice(0, LARGEST_MAX),
+      },
+    };
   }
 
   /** The numbers start again after a restart. The last part keeps an old id from naming a new connection. */
   idOf({ id, connectedAt }: ConnectionInfo): string {
     return `${this.#node.options.config.node}-${id}-${Math.floor(connectedAt).toString(36).slice(-5)}`;
+  }
+
+  #chosen({ ids, user, except }: ConnectionChoice): readonly ConnectionInfo[] {
+    const wanted = new Set(ids);
+    const isWanted = (each: ConnectionInfo): boolean =>
+      user === null ? wanted.has(this.idOf(each)) : userOf(each.principal) === user && each.remote !== except;
+    return this.#node.clients.connections.list().filter(isWanted);
   }
 
   #row(connection: ConnectionInfo, topic: ConnectionQuery['topic']): Static<typeof Connection> {

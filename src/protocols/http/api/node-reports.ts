@@ -77,6 +77,7 @@ export interface NodeReports {
   readonly clock: (_: null) => number;
   readonly connections: NodeConnections['list'];
   readonly closeConnections: NodeConnections['close'];
+  readonly holdings: NodeConnections['holdings'];
   readonly sessions: (query: SessionQuery & { readonly after: number }) => Promise<SessionPage>;
   readonly facts: (principal: Principal | null) => NodeFacts;
 }
@@ -106,6 +107,7 @@ export function nodeReports(
     clock: () => node.options.ports.clock.local.wallNow(),
     connections: (query) => connections.list(query),
     closeConnections: (request) => connections.close(request),
+    holdings: (choice) => connections.holdings(choice),
     sessions: (query) => sessionPage(node, connections, query),
     facts: (principal) => nodeFacts(node, principal),
   };

@@ -10,8 +10,11 @@ function childOf({ node, allows }: ApiCall, error: AttemptError): string | null 
   if (place === null) return null;
   const { topicsById } = node.image();
   // A restore changes the id.
-  const topic = topicsById.get(place.topicId) ?? [...topicsById.values()].find(({ id }) => haveSameOrigin(place.topicId, id));
-  return topic !== undefined && allows('describe', 'topic', topic.name) ? messageId({ ...place, topic: topic.name }) : null;
+  const topic =
+    topicsById.get(place.topicId) ?? [...topicsById.values()].find(({ id }) => haveSameOrigin(place.topicId, id));
+  return topic !== undefined && allows('describe', 'topic', topic.name)
+    ? messageId({ ...place, topic: topic.name })
+    : null;
 }
 
 export function shownErrors(call: ApiCall, errors: readonly AttemptError[]): (AttemptError & { child?: string })[] {

@@ -67,11 +67,16 @@ export async function withLetters(
   jobs: readonly Job[],
   findsAll = false,
 ): Promise<Result<readonly Job[]>> {
-  const lacking = jobs.filter(({ state, message }) => state === 'unknown' || (state === 'failed' && (findsAll || message === null)));
+  const lacking = jobs.filter(
+    ({ state, message }) => state === 'unknown' || (state === 'failed' && (findsAll || message === null)),
+  );
   if (lacking.length === 0) return ok(jobs);
   const places = lacking.map(({ offset }) => ({ partition, offset }));
   const found = await LetterFinder.of(call.context).find(call, readableQueues(call), places);
-  if (found.kind === 'error') return lacking.some(({ state }) => state === 'unknown') ? found : ok(jobs.map((job) => (lacking.includes(job) ? { ...job, letter: 'unknown' } : job)));
+  if (found.kind === 'error')
+    return lacking.some(({ state }) => state === 'unknown')
+      ? found
+      : ok(jobs.map((job) => (lacking.includes(job) ? { ...job, letter: 'unknown' } : job)));
   const letters = new Map(lacking.map((job, at) => [job, found.value.letters[at] ?? null]));
   const filled: Job[] = [];
   let room = RESPONSE_BYTES_MAX;

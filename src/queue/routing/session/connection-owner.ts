@@ -42,6 +42,13 @@ export class ConnectionOwner implements Owner, Client {
     return this.#sessions.size;
   }
 
+  exclusiveQueues(): ReturnType<Owner['exclusiveQueues']> {
+    return [...this.#parts.owned.values()].map(({ entry: { name, topic }, queue }) => {
+      const { messages, unacknowledged } = queue.counts();
+      return { name, topic, messages: messages + unacknowledged };
+    });
+  }
+
   checkChannel(): RoutingError | null {
     return refuseChannel(this.#parts.context.image().routing, this.#clients(), this.principal);
   }

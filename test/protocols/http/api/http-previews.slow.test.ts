@@ -1,17 +1,21 @@
 /** A preview says what its change then does: in the HTTP API, and in the CLI that shares it. */
 import { expect, it } from 'vitest';
+import { startCluster } from '../../../../chaos/testing.ts';
 import { aclAdd } from '../../../../src/cli/commands/acl.ts';
 import { changeConfig } from '../../../../src/cli/commands/config-change.ts';
+import { closeConnections } from '../../../../src/cli/commands/connection.ts';
 import { seekGroup } from '../../../../src/cli/commands/group-offsets.ts';
 import { deleteQueue, purgeQueue, subscribeGroup } from '../../../../src/cli/commands/queue.ts';
 import { alterTopic } from '../../../../src/cli/commands/topic.ts';
 import { openClient, passwordLogin } from '../../../../src/client/index.ts';
 import { NodeCrypto } from '../../../../src/platform/runtime/index.ts';
 import { cannedContext } from '../../../cli/canned-context.ts';
+import { amqplibStory } from '../../amqp/amqplib-rig.ts';
 import { MirrorRig } from '../../../mirror/mirror-rig.ts';
 import { startWait } from '../../../rigs/children-rig.ts';
 import { askApi, serveApi } from '../../../rigs/http-api-rig.ts';
 import { withClient } from '../../../rigs/job-rig.ts';
+import { ShareMember } from '../../../rigs/share-member.ts';
 import { TRIMMED, withTier } from '../../../rigs/tier-rig.ts';
 import { acl, passwordOf, SaslCluster } from '../../../security/sasl-cluster.ts';
 
@@ -317,4 +321,108 @@ it('refuses to change a group that a mirror copies, and no other', async () => {
   await api.ok('POST /mirrors/m/promote', {});
   await cluster.run(20_000);
   await api.ok('POST /groups/copied/offsets', reset);
+});
+
+it("names a failed parent's child in another queue only to those who may describe that queue", async () => {
+  const cluster = await SaslCluster.start();
+  const { ok } = apiOf(cluster, as('admin'));
+  const run = (work) => cluster.wait(work, 60_000);
+  const sasl = passwordLogin(new NodeCrypto(), 'PLAIN', 'admin', passwordOf('admin'));
+  const client = openClient(cluster.client('app', { sasl }), () => undefined);
+  await startWait(run, await run(client.queue('mine')), await run(client.queue('secret')), [1]);
+  await ok('POST /queues/secret/cancel', { partition: 0, offset: 0 });
+  await cluster.run(5000);
+  for (const topic of ['mine', 'mine.dlq']) await ok('POST /acls', acl('read', 'topic', topic));
+  const views = async (user) => {
+    const job = await ok('GET /queues/mine/job?partition=0&offset=0', undefined, as(user));
+    const { messages } = await ok('GET /queues/mine.dlq/messages', undefined, as(user));
+    return [job.errors.at(-1), messages[0].deadLetter.errors.at(-1)];
+  };
+  expect(await views('admin')).toMatchObject([{ child: 'secret:0:0' }, { child: 'secret:0:0' }]);
+  const hidden = await views('alice');
+  expect(hidden).toMatchObject([{ name: 'ChildFailed' }, { name: 'ChildFailed' }]);
+  expect(JSON.stringify(hidden)).not.toContain('secret');
+
+  await ok('DELETE /topics/secret');
+  await ok('POST /queues', { name: 'secret' });
+  expect(JSON.stringify(await views('admin'))).not.toContain('secret');
+});
+
+it("says whether a job in a queue's history still has its own dead letter", () =>
+  withClient({}, async ({ cluster, client, run }) => {
+    const { ok } = apiOf(cluster);
+    await ok('POST /queues', { name: 'q', configs: { 'queue.history': '1h' } });
+    const queue = await run(client.queue('q', { maxAttempts: 1 }));
+    const worker = queue.work(() => Promise.reject(new Error('no')));
+    await ok('POST /queues/q/messages', values(2));
+    await cluster.run(5000);
+    await run(worker.stop());
+    const job = (offset) => ok(`GET /queues/q/job?partition=0&offset=${offset}`);
+    const retry = async (offset) => (await ok('POST /queues/q/retry', { partition: 0, offset })).retried;
+    expect(await job(0)).toMatchObject({ state: 'failed', hasDeadLetter: true, message: { headers: [] } });
+    expect(await retry(0)).toBe(true);
+    await cluster.run(5000);
+    expect(await job(0)).toMatchObject({ state: 'failed', hasDeadLetter: false });
+    expect([await retry(0), (await job(1)).hasDeadLetter]).toEqual([false, true]);
+  }));
+
+it('counts the messages of the queues that end with a connection', () =>
+  amqplibStory({ nodes: 3 }, async ({ cluster, connect, client, pause }) => {
+    const api = apiOf(cluster);
+    await client(async () => {
+      const channel = await (await connect(2)).createConfirmChannel();
+      await channel.prefetch(1);
+      const queues = {
+        own: { exclusive: true },
+        unread: { exclusive: true },
+        last: { autoDelete: true },
+        shared: { autoDelete: true },
+      };
+      for (const [name, options] of Object.entries(queues)) {
+        await channel.assertQueue(name, options);
+        for (let index = 0; index < 3; index += 1) channel.sendToQueue(name, Buffer.from('x'));
+        await channel.waitForConfirms();
+        if (name !== 'unread') await channel.consume(name, () => {});
+      }
+      await pause(200);
+      await (await (await connect(3)).createChannel()).consume('shared', () => {});
+      await pause(200);
+    });
+    const ids = (await api.ok('GET /connections?protocol=amqp&node=2')).connections.map(({ id }) => id);
+    const effects = await api.preview('connections/close', { ids });
+    expect(effects).toEqual([
+      'stops 3 consumers, and returns 2 unacknowledged messages',
+      'deletes 3 unfinished messages of last',
+      'stops 1 consumer of last',
+      'deletes 2 exclusive queues with 6 messages: own, unread',
+      'deletes last with its messages, because it is auto-delete and loses its last consumer',
+    ]);
+    const { notes } = await command(cluster, api, closeConnections, ids, {});
+    expect(notes.join()).toContain('this deletes 2 exclusive queues with 6 messages');
+    await cluster.run(10_000);
+    expect((await api.ok('GET /queues')).queues.map(({ topic }) => topic)).toEqual(['shared']);
+  }));
+
+it('counts the records of a share group that its configs may fail', async () => {
+  const cluster = await startCluster({
+    clock: 'virtual',
+    seed: 'share',
+    settings: { 'offsets.topic.num.partitions': 1 },
+  });
+  const { ok, preview } = apiOf(cluster.simulation);
+  const configs = (body) => preview('groups/g/configs', body);
+  expect(await configs({ 'share.delivery.count.limit': '2' })).toEqual([]);
+  await cluster.createTopic('t', 1);
+  await (await new ShareMember(cluster, 'one').join()).fetch();
+  await ok('POST /topics/t/records', values(3));
+  expect(await configs({ 'share.delivery.count.limit': '2' })).toEqual([
+    'skips any of the 3 unfinished records of t that fails after 2 or more deliveries',
+  ]);
+  const stricter = {
+    'share.record.lock.duration.ms': '15000',
+    'share.renew.acknowledge.enable': 'false',
+    'share.isolation.level': 'read_committed',
+  };
+  expect(await configs(stricter)).toHaveLength(3);
+  expect(await configs({ 'share.delivery.count.limit': '10', 'share.auto.offset.reset': 'earliest' })).toEqual([]);
 });

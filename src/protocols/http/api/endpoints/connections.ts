@@ -7,7 +7,11 @@ import { REPORTS } from '../../peer-methods.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
+import type { ApiCall } from '../endpoint.ts';
 import { gather } from '../gather.ts';
+import type { ConnectionChoice } from '../node-connections.ts';
+import { closeEffects } from '../previews/connections.ts';
+import { Effects } from '../previews/effects.ts';
 import {
   CloseConnections,
   ClosedConnections,
@@ -17,6 +21,7 @@ import {
   Name,
   oneOf,
   Page,
+  Preview,
   Search,
 } from '../schemas/index.ts';
 import type { Connection } from '../schemas/index.ts';
@@ -64,6 +69,25 @@ const list = endpoint({
   },
 });
 
+function choiceOf({
+  request,
+  body: { ids, user },
+}: Pick<ApiCall, 'request'> & { readonly body: Static<typeof CloseConnections> }): ConnectionChoice {
+  if ((ids === undefined) === (user === undefined)) throw new ApiError(400, 'specify either ids or user');
+  return { ids: ids ?? [], user: user ?? null, except: request.remote };
+}
+
+const preview = endpoint({
+  method: 'POST',
+  path: '/preview/connections/close',
+  summary: 'Preview the closing of connections',
+  requires: onCluster('alter'),
+  changesNothing: true,
+  body: CloseConnections,
+  returns: Preview,
+  handle: (call) => Effects.of(call, (effects) => closeEffects(effects, choiceOf(call))),
+});
+
 const close = endpoint({
   method: 'POST',
   path: '/connections/close',
@@ -72,13 +96,12 @@ const close = endpoint({
   audited: true,
   body: CloseConnections,
   returns: ClosedConnections,
-  async handle({ node, request, body: { ids, user, reason } }) {
-    if ((ids === undefined) === (user === undefined)) throw new ApiError(400, 'specify either ids or user');
+  async handle(call) {
+    const { reason } = call.body;
     const message = reason === undefined ? 'closed by an operator' : `closed by an operator: ${reason}`;
-    const wanted = { ids: ids ?? [], user: user ?? null, message, except: request.remote };
-    const { reports, missingNodes } = await gather(node, REPORTS.closeConnections, wanted);
+    const { reports, missingNodes } = await gather(call.node, REPORTS.closeConnections, { ...choiceOf(call), message });
     return { closed: [...reports.values()].flat().sort(), missingNodes };
   },
 });
 
-export const CONNECTION_ENDPOINTS = [list, close];
+export const CONNECTION_ENDPOINTS = [list, close, preview];

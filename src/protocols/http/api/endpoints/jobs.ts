@@ -103,7 +103,9 @@ const job = endpoint({
     }
     const [{ partition }, offsets] = [position, [position.offset]];
     if (leftMs > 0) valueOf(await operations.run('jobs', source, { partition, offsets, waitMs: leftMs }));
-    const [found] = valueOf(await operations.run('jobs', source, { partition, offsets, waitMs: null, findsLetters: true })).jobs;
+    const [found] = valueOf(
+      await operations.run('jobs', source, { partition, offsets, waitMs: null, findsLetters: true }),
+    ).jobs;
     if (found === undefined || found.cause === null)
       throw new ApiError(404, `no such message: a finished one is kept only for queue.results.ms`);
     return jobJson(call, partition, found);

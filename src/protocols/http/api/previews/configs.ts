@@ -15,6 +15,7 @@ import type { Effects } from './effects.ts';
 import { logEffects } from './log-configs.ts';
 import type { Configured } from './log-configs.ts';
 import { queueEffects } from './queue-configs.ts';
+import { shareEffects } from './share-configs.ts';
 
 /** Null removes a config. */
 export type Changes = ReadonlyMap<string, string | null>;
@@ -77,12 +78,12 @@ export function brokerConfigEffects(effects: Effects, node: NodeId | null, chang
   return compareAll(effects, topics, { ...image, ...after });
 }
 
-export function groupConfigEffects(effects: Effects, group: string, changes: Changes): Promise<void> {
+export async function groupConfigEffects(effects: Effects, group: string, changes: Changes): Promise<void> {
   const image = effects.call.node.image();
   const topics = [...image.topicsByName.values()].filter((topic) => subscriptionsOf(topic).byGroup.has(group));
-  if (topics.length === 0) return Promise.resolve();
   const groupConfigs = new Map(image.groupConfigs).set(group, changed(image.groupConfigs.get(group), changes));
-  return compareAll(effects, topics, { ...image, groupConfigs });
+  const after = { ...image, groupConfigs };
+  await Promise.all([compareAll(effects, topics, after), shareEffects(effects, group, after)]);
 }
 
 export function policyEffects(effects: Effects, changes: readonly PolicyChange[]): Promise<void> {

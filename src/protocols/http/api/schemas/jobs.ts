@@ -10,7 +10,11 @@ export const AttemptError = Type.Object({
   message: Type.String(),
   stack: nullable(Type.String()),
   worker: nullable(Type.String(), 'The client id and address of the worker that reported it.'),
-  child: Type.Optional(Type.String({ description: "For ChildFailed: that child's id, if its queue exists and the caller may describe it." })),
+  child: Type.Optional(
+    Type.String({
+      description: "For ChildFailed: that child's id, if its queue exists and the caller may describe it.",
+    }),
+  ),
 });
 
 export const AttemptErrors = Type.Array(AttemptError, { description: 'Of the last ten attempts, oldest first.' });

@@ -143,7 +143,10 @@ const Next = nullable(
 
 export const Job = Type.Object({
   ...JobStatus.properties,
-  hasDeadLetter: nullable(Type.Boolean(), 'It has failed, and its dead letter is still there. `message` then comes from that, unless the history has it. Null if the lookup could not tell.'),
+  hasDeadLetter: nullable(
+    Type.Boolean(),
+    'It has failed, and its dead letter is still there. `message` then comes from that, unless the history has it. Null if the lookup could not tell.',
+  ),
   origin: nullable(
     Type.Object({ id: Type.String(), group: nullable(Type.String()) }),
     'If this message is itself a dead letter: the job that failed.',
