@@ -43,11 +43,11 @@ class Rig {
     this.lead();
   }
 
-  send(count, name) {
+  send(count, name, more = {}) {
     const hash = name === undefined ? 0 : hashOf(name);
     const key = hash !== 0 && this.policy.order === 'none' ? unorderedKey(hash) : hash;
     for (const end = this.end + count; this.end < end; this.end += 1)
-      this.state.publish({ ...plainRun(this.end, this.end, 10), key });
+      this.state.publish({ ...plainRun(this.end, this.end, 10), key, ...more });
   }
 
   /** The offsets that each consumer with credit gets. */
@@ -176,6 +176,19 @@ describe('turns', () => {
       expect(new Set(started.slice(0, 101).map((offset) => Math.floor(offset / 20))).size).toBeGreaterThanOrEqual(100);
     },
   );
+
+  it.each(['none', 'key', 'group'])('goes on with a round after each urgent job, in the order %s', (order) => {
+    const rig = new Rig(2, { 'queue.order': order });
+    for (let tenant = 0; tenant < 40; tenant += 1) rig.send(30, `large-${tenant}`);
+    for (let tenant = 0; tenant < 6; tenant += 1) rig.send(1, `small-${tenant}`);
+    const urgentFrom = rig.end;
+    const started = work(rig, 120, ({ length }) => {
+      if (length % 5 === 0) rig.send(2, 'urgent', { priority: 1 + (length % 3) });
+    });
+    const round = started.filter((offset) => offset < urgentFrom).slice(0, 46);
+    expect(started.filter((offset) => offset >= urgentFrom).length).toBeGreaterThan(5);
+    expect(round.filter((offset) => offset >= 1200)).toHaveLength(6);
+  });
 
   it('keeps the order of sending among keys without a backlog', () => {
     const rig = new Rig(2);

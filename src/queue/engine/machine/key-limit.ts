@@ -40,10 +40,11 @@ export class KeyLimit {
   }
 
   /** Call it for every new or changed message with a key. */
-  onChange({ key }: Run, from: MessageState | null, to: MessageState | 'done'): void {
+  onChange(run: Run, from: MessageState | null, to: MessageState | 'done'): void {
     const step = Number(to === 'acquired') - Number(from === 'acquired');
     if (step === 0) return;
-    if (step > 0) this.#turns.onAcquired(key);
+    if (step > 0) this.#turns.onAcquired(run);
+    const { key } = run;
     const count = (this.#acquired.get(key) ?? 0) + step;
     if (count === 0) this.#acquired.delete(key);
     else this.#acquired.set(key, count);
