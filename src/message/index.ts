@@ -106,7 +106,7 @@ export {
 } from './job-states.ts';
 export type { FinishedState, ListedState, PurgedState } from './job-states.ts';
 export { partitionKey } from './partition-key.ts';
-export { EVENT_LIMITS, EVENT_TYPES, FIRST_CURSOR, isEventCursor, SHARED_LISTENER } from './queue-events.ts';
+export { EVENT_LIMITS, EVENT_TYPES, FIRST_CURSOR, isEventCursor, POLL_PREFIX } from './queue-events.ts';
 export type { EventCursor, EventGap, EventPage, EventPages, LoggedEvent } from './queue-events.ts';
 export { isoTime } from './iso-time.ts';
 export {

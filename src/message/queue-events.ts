@@ -12,10 +12,15 @@ export const EVENT_LIMITS = {
   /** How long a listener counts after its last request, and how far it may fall behind without losing events. */
   holdMs: 60_000,
   waitMs: 5000,
+  /** Polls that wait in one partition. One more ends the oldest wait early. */
+  waits: 10_000,
 } as const;
 
-/** The one name of all callers that keep nothing but a position. The leaders hold as much log for it as for the slowest listener. */
-export const SHARED_LISTENER = 'shared-polls';
+/**
+ * Names with this prefix belong to callers that keep nothing but a position. They count as one listener, for which the leaders hold as
+ * much log as for the slowest one. The rest of such a name only tells their waits apart.
+ */
+export const POLL_PREFIX = 'poll--';
 
 /**
  * The next record to read, and how many of its events have been seen. `term` is that of the last record that was read, and

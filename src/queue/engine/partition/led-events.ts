@@ -5,7 +5,7 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { Clock } from '../../../../storage/index.ts';
-import { EVENT_LIMITS, NO_LABEL, SHARED_LISTENER } from '../../../message/index.ts';
+import { EVENT_LIMITS, NO_LABEL, POLL_PREFIX } from '../../../message/index.ts';
 import type { EventCursor, EventPage, JobLabel } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { DeliveryMemory } from './delivery-memory.ts';
@@ -15,6 +15,9 @@ import type { StoredSubscription } from './partition-state.ts';
 
 const LISTENER_NOTE = 'listener/';
 const PRESENT = Uint8Array.of(1);
+const SHARED_LISTENER = 'shared-polls';
+
+const listenerOf = (name: string): string => (name.startsWith(POLL_PREFIX) ? SHARED_LISTENER : name);
 
 export interface EventsHost {
   readonly partition: Partition;
@@ -29,12 +32,12 @@ interface Listener {
   /** It has read the log below this offset. */
   offset: number;
   seenAt: number;
-  /** Only the shared listener has more than one. */
-  readonly waits: Set<() => void>;
+  /** By the caller's name, oldest first. Only the shared listener has more than one. */
+  readonly waits: Map<string, () => void>;
 }
 
 function wakeAll({ waits }: Listener): void {
-  for (const wake of waits) wake();
+  for (const wake of waits.values()) wake();
 }
 
 /** The page ends where the labels do, unless there are none at all. */
@@ -62,7 +65,7 @@ export class LedEvents implements SubscriptionEvents {
     this.#memory = memory;
     for (const key of host.stored.notes.keys())
       if (key.startsWith(LISTENER_NOTE))
-        this.#listeners.set(key.slice(LISTENER_NOTE.length), { offset: 0, seenAt: clock.now(), waits: new Set() });
+        this.#listeners.set(key.slice(LISTENER_NOTE.length), { offset: 0, seenAt: clock.now(), waits: new Map() });
   }
 
   /** The log start must not pass this offset. It also forgets the listeners that have gone. */
@@ -116,20 +119,21 @@ export class LedEvents implements SubscriptionEvents {
 
   wait(name: string, offset: number, waitMs: number): Promise<void> {
     const { partition } = this.#host;
-    const listener = this.#listeners.get(name);
-    if (listener !== undefined && name !== SHARED_LISTENER) wakeAll(listener);
+    const listener = this.#listeners.get(listenerOf(name));
+    listener?.waits.get(name)?.();
     if (listener === undefined || this.#host.closed || partition.highWatermark > offset) return Promise.resolve();
+    if (listener.waits.size >= EVENT_LIMITS.waits) listener.waits.values().next().value?.();
     return new Promise((resolve) => {
       const wake = (): void => {
         timer.cancel();
         partition.unwatch(check);
-        listener.waits.delete(wake);
+        listener.waits.delete(name);
         resolve();
       };
       const check = (): void => (partition.highWatermark > offset ? wake() : undefined);
       const timer = this.#clock.setTimer(millis(waitMs), wake);
       partition.watch(check);
-      listener.waits.add(wake);
+      listener.waits.set(name, wake);
     });
   }
 
@@ -137,7 +141,8 @@ export class LedEvents implements SubscriptionEvents {
     for (const listener of this.#listeners.values()) wakeAll(listener);
   }
 
-  #register(name: string, readBelow: number): boolean {
+  #register(caller: string, readBelow: number): boolean {
+    const name = listenerOf(caller);
     const offset = name === SHARED_LISTENER ? 0 : readBelow;
     const [listeners, seenAt] = [this.#listeners, this.#clock.now()];
     this.#moveBound(seenAt);
@@ -148,7 +153,7 @@ export class LedEvents implements SubscriptionEvents {
     }
     if (listeners.size >= EVENT_LIMITS.listeners) this.#expire(seenAt);
     if (listeners.size >= EVENT_LIMITS.listeners) return false;
-    listeners.set(name, { offset, seenAt, waits: new Set() });
+    listeners.set(name, { offset, seenAt, waits: new Map() });
     this.#host.putNote(LISTENER_NOTE + name, PRESENT);
     return true;
   }

@@ -1,6 +1,5 @@
 /** What a worker in any language does over HTTP: postponing, waiting for children, and following events. */
-import { expect, it } from 'vitest';
-import { SHARED_LISTENER } from '../../../../src/message/index.ts';
+import { expect, it, vi } from 'vitest';
 import { serveApi } from '../../../rigs/http-api-rig.ts';
 import { withClient } from '../../../rigs/job-rig.ts';
 
@@ -55,8 +54,8 @@ it('follows the events of all partitions in pages, and resumes at a position', (
     expect(await send('GET /queues/q/events?from=x')).toMatchObject({ status: 400 });
   }));
 
-it('takes one place for all who poll by a position, and lets them wait side by side', () =>
-  withClient({}, async ({ client, run, cluster }) => {
+it.each([9, 10])('takes one place for all who poll, at feature level %i', (level) =>
+  withClient({ settings: [`feature.level.initial=${level}`] }, async ({ client, run, cluster }) => {
     const { ok } = serveApi(cluster);
     const queue = await run(client.queue('q'));
     const { next } = await ok('GET /queues/q/events');
@@ -64,16 +63,34 @@ it('takes one place for all who poll by a position, and lets them wait side by s
     await run(queue.send(1));
     const [{ position }] = (await ok(`GET /queues/q/events?wait=5s&from=${next}`)).events;
     for (let polls = 0; polls < 1001; polls += 1) await ok(`GET /queues/q/events?from=${position}`);
-    const { events } = cluster
-      .node(1)
-      .node.queueEngine.leader(cluster.replica(1, 'q', 0))
-      .subscription('');
     const { offset } = await run(queue.send(2));
     await cluster.run(1000);
-    const [ended, end] = [[], cluster.replica(1, 'q', 0).highWatermark];
-    for (const caller of [1, 2]) void events.wait(SHARED_LISTENER, end, 2000).then(() => ended.push(caller));
-    await cluster.run(1000);
-    expect(ended).toEqual([]);
     expect((await ok(`GET /queues/q/events?from=${position}`)).events).toMatchObject([{ id: `q:0:${offset}` }]);
     await run(queue.listen(() => undefined));
-  }));
+  }),
+);
+
+it.each([9, 10])('keeps one wait for each poller in an idle partition, at feature level %i', (level) =>
+  withClient({ settings: [`feature.level.initial=${level}`] }, async ({ client, run, cluster }) => {
+    const { ok, begin } = serveApi(cluster);
+    const queue = await run(client.queue('q', { partitions: 2 }));
+    queue.work(() => undefined);
+    const { partition: busy } = await run(queue.send(0, { key: 'k' }));
+    await cluster.run(1000);
+    const { queueEngine } = cluster.node(1).node;
+    const wait = vi.spyOn(queueEngine.leader(cluster.replica(1, 'q', 1 - busy)).subscription('').events, 'wait');
+    const openWaits = () => wait.mock.settledResults.filter(({ type }) => type === 'incomplete').length;
+    let { next } = await ok('GET /queues/q/events');
+    for (let round = 0; round < 10; round += 1) {
+      const polls = [1, 2, 3].map(() => begin(`GET /queues/q/events?wait=20s&from=${next}`));
+      await cluster.run(100);
+      const calls = wait.mock.calls.length;
+      await cluster.run(100);
+      expect([openWaits(), wait.mock.calls.length]).toEqual([3, calls]);
+      const { id } = await run(queue.send(round, { key: 'k' }));
+      const pages = await run(polls);
+      expect(pages).toMatchObject(polls.map(() => ({ events: [{ id }] })));
+      [{ next }] = pages;
+    }
+  }),
+);

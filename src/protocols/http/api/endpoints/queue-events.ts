@@ -9,15 +9,14 @@ import {
   EVENT_TYPES,
   FIRST_CURSOR,
   NO_LABEL,
-  SHARED_LISTENER,
+  POLL_PREFIX,
 } from '../../../../message/index.ts';
 import type { EventPages, LoggedEvent } from '../../../../message/index.ts';
 import { reportJson } from '../../../../operations/index.ts';
-import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { sleep } from '../../../../platform/ports/index.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
-import type { DeepReadonly } from '../endpoint.ts';
+import type { ApiCall, DeepReadonly } from '../endpoint.ts';
 import { accountOf, forOperation, operationsOf, sourceOf, valueOf } from '../queue-calls.ts';
 import { AttemptError, Count, input, JOB_LABEL, nullable, oneOf, SubscriptionGroup } from '../schemas/index.ts';
 import { milliseconds } from './messages.ts';
@@ -93,6 +92,18 @@ function positionOf(text: string): EventPosition {
   }
 }
 
+const freeNames = new WeakMap<ApiCall['node'], string[]>();
+
+/**
+ * Lends a poll a name that no running poll has. A leader ends the waits that a name has left behind at its next wait, and one of
+ * release 0.9.0 counts each name as a listener. So names are used again, and a node has only as many as it had polls at once.
+ */
+function borrowName(node: ApiCall['node']): Disposable & { readonly name: string } {
+  const free = freeNames.getOrInsert(node, []);
+  const name = free.pop() ?? POLL_PREFIX + Buffer.from(node.options.ports.random.bytes(4)).toString('base64url');
+  return { name, [Symbol.dispose]: () => void free.push(name) };
+}
+
 const events = endpoint({
   method: 'GET',
   path: '/queues/:topic/events',
@@ -112,17 +123,15 @@ const events = endpoint({
   }),
   returns: Events,
   async handle(call) {
-    const [{ from, wait, limit }, { clock, random }] = [call.query, call.node.options.ports];
+    const [{ from, wait, limit }, { clock }] = [call.query, call.node.options.ports];
     const waitMs = milliseconds('wait', wait);
     if (waitMs > WAIT_MS_MAX) throw new ApiError(400, `wait: ${wait} is longer than 30s`);
-    // An older leader would let the callers of one name end each other's waits.
-    const isShared = call.node.image().featureLevel >= FeatureLevel.V10;
-    const listener = isShared ? SHARED_LISTENER : Buffer.from(random.bytes(9)).toString('base64url');
     let position = from === undefined ? undefined : positionOf(from);
     const [operations, source] = [await operationsOf(call, ['consumer_byte_rate', 0]), sourceOf(call)];
+    using listener = borrowName(call.node);
     const deadline = clock.now() + waitMs;
     for (let leftMs = 0; ;) {
-      const request = { listener, from: position, waitMs: Math.min(leftMs, EVENT_LIMITS.waitMs) };
+      const request = { listener: listener.name, from: position, waitMs: Math.min(leftMs, EVENT_LIMITS.waitMs) };
       const { end, ...read } = readOf(
         source.topic,
         valueOf(await operations.run('events', source, request)),
