@@ -16,7 +16,7 @@ import type {
 import { QUEUE_GROUP } from '../engine/index.ts';
 import { LEADERSHIP_LOST, mapResult, notWithin, ok, queueError } from '../service/index.ts';
 import type { LeaderCall, MessageId, Result } from '../service/index.ts';
-import { haveLetters, withFailedHolders } from './admin/failed-jobs.ts';
+import { haveLetters, withReturning } from './admin/failed-jobs.ts';
 import type { FoundJob } from './admin/failed-jobs.ts';
 import type { Call, Operation, OperationContext } from './operation.ts';
 
@@ -30,7 +30,7 @@ export interface SentRange {
 type Holder = (MessageId & { readonly hasEnded: boolean }) | null;
 
 export interface WithFailed {
-  /** Also look among the dead letters. */
+  /** Also tell whether a failed job is being retried. */
   readonly withFailed?: boolean | undefined;
 }
 
@@ -98,13 +98,13 @@ export class Deduplication {
     return found.value.job === null ? ok(null) : this.#onceDecided(topicId, found.value.job);
   }
 
-  /** For each id, the last job that took it, or else, `withFailed`, this queue's newest dead letter that has it. */
+  /** For each id, the last job that took it. Only the owner can tell: a dead letter may be that of an earlier job. */
   async findJobs(call: Call, jobIds: readonly string[], withFailed = false): Promise<Result<readonly FoundJob[]>> {
     const found = await Promise.all(jobIds.map((jobId) => this.findJob(call.topic.id, jobId)));
     const holders = found.map((each) => (each.kind === 'ok' ? each.value : null));
     const error = found.find((each) => each.kind === 'error');
     if (error !== undefined) return error;
-    if (withFailed) return withFailedHolders(call, jobIds, holders);
+    if (withFailed) return ok(await withReturning(call, holders));
     return ok(holders.map((holder) => holder && { partition: holder.partition, offset: holder.offset }));
   }
 

@@ -222,6 +222,41 @@ it.each([0, 80_000])('does not take a failed job for the later one with its id, 
   }),
 );
 
+const SENDS_IDS_AGAIN = {
+  'before an upgrade': {
+    settings: ['feature.level.initial=9'],
+    options: {},
+    release: ({ cluster }) =>
+      cluster.node(1).node.metadata.append(cluster.image().term, [{ kind: 'feature-level-set', level: 10 }]),
+  },
+  'while its dead-letter queue was full': {
+    settings: [],
+    options: { deadLetterTopic: 'failures' },
+    release: ({ client, run }) => run(client.queue('failures', { maxLength: 10 })),
+  },
+};
+
+it.each(Object.entries(SENDS_IDS_AGAIN))('does not find a failed job whose id was taken %s', (_when, story) =>
+  withClient({ settings: story.settings }, async ({ cluster, client, run }) => {
+    await run((await run(client.queue('failures', { maxLength: 1 }))).send('in the way'));
+    const mail = await run(client.queue('mail', { maxAttempts: 1, ...story.options }));
+    const runs = [];
+    mail.work((job) => (runs.push(job.text()) === 1 ? fail() : undefined));
+    const old = await run(mail.send('old', { jobId: 'a' }));
+    await pass(cluster, run, 1000);
+    await run(mail.send('new', { jobId: 'a' }));
+    await pass(cluster, run, 80_000);
+    await story.release({ cluster, client, run });
+    await pass(cluster, run, 20_000);
+    expect(cluster.image().featureLevel).toBeGreaterThan(9);
+    const calls = ['get', 'retry', 'remove'].map((call) => mail[call]({ jobId: 'a' }));
+    expect(await run(calls)).toEqual([null, false, false]);
+    await expect(run(mail.result({ jobId: 'a' }))).rejects.toThrow('has no result');
+    expect(await run(mail.get(old))).toMatchObject({ state: 'failed', jobId: 'a' });
+    expect(runs).toEqual(['old', 'new']);
+  }),
+);
+
 it("names no other queue in a parent's error", () =>
   withClient({}, async ({ cluster, client, run }) => {
     const [orders, review] = await run(

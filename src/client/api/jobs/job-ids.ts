@@ -28,7 +28,7 @@ export async function findJob(kafka: KafkaClient, topic: string, jobId: string):
   return found && { topic, ...found };
 }
 
-/** As `findJobs`, but it also looks among the dead letters, if the node can. */
+/** As `findJobs`, but it also tells whether a failed job is being retried, if the node can. */
 export async function findJobsWithFailed(
   kafka: KafkaClient,
   topic: string,

@@ -1,7 +1,7 @@
 /**
  * Finds the job ids whose jobs are gone, in passes over the rows, so that the owner can drop them like ended windows.
  *
- * An id stays while a dead letter has it. A lookup would otherwise take that letter's job for the last one with the id.
+ * An id stays while a dead letter has it, because a lookup by job id finds nothing but the id's row.
  */
 import type { Clock } from '../../../../storage/index.ts';
 import { longNow } from '../../../platform/ports/index.ts';

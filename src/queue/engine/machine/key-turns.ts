@@ -1,7 +1,8 @@
 /**
  * Lets the keys under `queue.concurrency.per.key` take turns, so that no number of backlogs starves another key.
  *
- * The keys go round in the order of their hashes, which the index has. So the leader keeps only a position for each priority, whatever their number.
+ * The keys go round in the order of their hashes, which the index has. So the leader keeps only a position for each
+ * priority, whatever their number.
  * The oldest message goes first if it has no key or is the only one of its key, so keys without a backlog keep their order.
  */
 import type { Run } from './run.ts';

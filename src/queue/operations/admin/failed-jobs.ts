@@ -92,7 +92,7 @@ export async function withLetters(
   return ok(filled);
 }
 
-/** For each of a queue's job ids, whether a lookup may find a dead letter with it. Null if a leader did not respond. */
+/** For each of a queue's job ids, whether a dead letter may have it. Null if a leader did not respond. */
 export async function haveLetters(
   context: OperationContext,
   topicId: string,
@@ -105,35 +105,22 @@ export async function haveLetters(
   return found.kind === 'ok' ? found.value : null;
 }
 
-/** @param holders for each id, the last job that the queue knows to have taken it */
-export async function withFailedHolders(
+/** Tells which of these jobs are on their way back from a dead-letter queue. */
+export async function withReturning(
   call: Call,
-  jobIds: readonly string[],
   holders: readonly ((MessageId & { readonly hasEnded: boolean }) | null)[],
-): Promise<Result<readonly FoundJob[]>> {
-  const [finder, queues] = [LetterFinder.of(call.context), readableQueues(call)];
-  const unknown = jobIds.filter((_jobId, at) => holders[at] === null);
+): Promise<readonly FoundJob[]> {
   const ended = holders.flatMap((holder) => (holder?.hasEnded === true ? [holder] : []));
   // A retry has put its letter into the index. A job that is known need not wait for a dead-letter queue.
-  const [byJobId, retried] = await Promise.all([
-    finder.find(call, queues, unknown),
-    finder.find(call, queues, ended, { mayIndex: false, withUnproven: true }),
-  ]);
-  if (byJobId.kind === 'error') return byJobId;
-  const letters = new Map<unknown, FoundLetter | null | undefined>([
-    ...unknown.map((jobId, at) => [jobId, byJobId.value.letters[at]] as const),
-    ...ended.map((holder, at) => [holder, retried.kind === 'ok' ? retried.value.letters[at] : null] as const),
-  ]);
-  return ok(
-    holders.map((holder, at) => {
-      const letter = letters.get(holder ?? jobIds[at]);
-      const place = holder ?? letter?.origin;
-      if (place === undefined || place.partition >= call.topic.partitions.length) return null;
-      return {
-        partition: place.partition,
-        offset: place.offset,
-        ...(letter?.isLeaving === true && { isReturning: true }),
-      };
-    }),
+  const options = { mayIndex: false, withUnproven: true };
+  const found = await LetterFinder.of(call.context).find(call, readableQueues(call), ended, options);
+  const returning = new Set(ended.filter((_job, at) => found.kind === 'ok' && found.value.letters[at]?.isLeaving));
+  return holders.map(
+    (holder) =>
+      holder && {
+        partition: holder.partition,
+        offset: holder.offset,
+        ...(returning.has(holder) && { isReturning: true }),
+      },
   );
 }

@@ -1,4 +1,4 @@
-/** Finds the dead letters of a queue's jobs by their message ids or job ids, in all of its dead-letter queues. */
+/** Finds the dead letters of a queue's jobs by their message ids, in all of its dead-letter queues. */
 import { millis } from '../../../../raft/index.ts';
 import { haveSameOrigin } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
@@ -12,7 +12,7 @@ import type { Subscription } from '../../engine/index.ts';
 import { blameDamage, LEADERSHIP_LOST, ok } from '../../service/index.ts';
 import type { LeaderCall, MessageId, PartitionRef, Result } from '../../service/index.ts';
 import type { Call, OperationContext } from '../operation.ts';
-import { hashedIdKey, jobIdKey, keysOf, LetterIndex, originKey } from './letter-index.ts';
+import { hashedIdKey, keysOf, LetterIndex, originKey } from './letter-index.ts';
 import type { EntryBudget } from './letter-index.ts';
 
 /** 16 MiB. A letter takes two if it has a job id. */
@@ -119,21 +119,16 @@ export class LetterFinder {
     );
   }
 
-  /**
-   * A letter counts only if its batch proves that it came from this very topic, unless `withUnproven` is set.
-   * @param jobs a string is a job id
-   */
+  /** A letter counts only if its batch proves that it came from this very topic, unless `withUnproven` is set. */
   async find(
     { topic, group }: Call,
     queues: readonly Topic[],
-    jobs: readonly (MessageId | string)[],
+    jobs: readonly MessageId[],
     { mayIndex = true, withUnproven = false } = {},
   ): Promise<Result<FoundLetters>> {
     const letters = jobs.map((): FoundLetter | null => null);
     if (this.#context.image().featureLevel < FeatureLevel.V10) return ok({ letters, isPartial: true });
-    const keys = jobs.map((job) =>
-      typeof job === 'string' ? jobIdKey(group, topic.id, job) : originKey(group, { ...job, topic: topic.name }),
-    );
+    const keys = jobs.map((job) => originKey(group, { ...job, topic: topic.name }));
     let isPartial = false;
     const ask = async (place: PartitionRef): Promise<Result<null>> => {
       const response = await this.#find(place, { keys, mayIndex, topicId: topic.id, withUnproven });

@@ -34,7 +34,7 @@ export const originKey = (group: string, { topic, partition, offset }: Origin): 
 export const hashedIdKey = (group: string, { hashA, hashB, hashC }: HashedId): string =>
   JSON.stringify([group, hashA, hashB, hashC]);
 
-export function jobIdKey(group: string, topicId: string, jobId: string): string {
+function jobIdKey(group: string, topicId: string, jobId: string): string {
   const [id, bytes] = [{ hashA: 0, hashB: 0, hashC: 0 }, Buffer.from(jobId)];
   new IdHash(topicId, 'job').fill(id, bytes, 0, bytes.length, false);
   return hashedIdKey(group, id);
