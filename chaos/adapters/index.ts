@@ -6,5 +6,5 @@ export type { Ledger, MessageHistory } from './ledger/index.ts';
 export { LOOKUPS, MISSING } from './lookups/lookups.ts';
 export { orClientError } from './native/clients.ts';
 export { untilClosed, User } from './user.ts';
-export { adapterOldSpace, adapterSettings, drawAdapters, lessAdapterWork, SCENARIO_NAMES } from './shape.ts';
+export { adapterOldSpace, adapterSettings, drawAdapters, lessAdapterWork, SCENARIO_NAMES, withAmqp1 } from './shape.ts';
 export type { AdapterShape } from './shape.ts';

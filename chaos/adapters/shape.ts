@@ -2,6 +2,7 @@
 import { present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { AMQP_SCENARIOS } from './amqp/index.ts';
+import { AMQP1_SCENARIOS } from './amqp1/scenarios.ts';
 import { drops } from './drops/scenario.ts';
 import { JOB_SCENARIOS } from './jobs/index.ts';
 import { leaks } from './leaks/scenario.ts';
@@ -26,6 +27,7 @@ export interface AdapterShape {
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   ...AMQP_SCENARIOS,
+  ...AMQP1_SCENARIOS,
   ...OTHER_SCENARIOS,
   ...JOB_SCENARIOS,
   transfers,
@@ -70,6 +72,11 @@ export function drawAdapters(random: Random, onlyJobs = false): AdapterShape {
     blackout: ending === 'blackout',
     rebuild: ending === 'rebuild',
   };
+}
+
+/** Adds an AMQP 1.0 scenario, and keeps the others as they were drawn. */
+export function withAmqp1(random: Random, shape: AdapterShape): AdapterShape {
+  return { ...shape, scenarios: [...shape.scenarios, ...drawSome(random, AMQP1_SCENARIOS, 1)] };
 }
 
 /** Smaller variants, for the shrinker. */

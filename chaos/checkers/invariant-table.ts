@@ -95,6 +95,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   A13: 'on any number of full disks, queues deliver, a purge frees their space, and AMQP publishes without confirms are kept',
   A14: 'a busy node runs the sends, acknowledgements and commits of a client that has left, in order',
   A15: 'an unconfirmed message is missing only for a cause that a client asked for, or its sender or subscriber was told',
+  A16: 'an AMQP 1.0 delivery stays within the credit and the window, and a drain uses up exactly the credit',
   J1: "a job's errors, progress and result are those that its workers reported, and are kept for the stated time",
   J2: 'a deduplication id admits one job per window, and suppresses no other message',
   J3: 'each run of a schedule is enqueued exactly once',

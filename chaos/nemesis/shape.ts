@@ -8,7 +8,7 @@
  */
 import type { Random } from '../../raft/index.ts';
 import type { FlushPolicy } from '../../storage/index.ts';
-import { drawAdapters } from '../adapters/index.ts';
+import { drawAdapters, withAmqp1 } from '../adapters/index.ts';
 import type { AdapterShape } from '../adapters/index.ts';
 import { drawSizes } from '../cluster/index.ts';
 import type { Sizes } from '../cluster/index.ts';
@@ -272,9 +272,20 @@ function runsLeaks(random: Random, { profile, shape = {} }: ShapeOptions): boole
   return profile === 'adapters' && Object.keys(shape).length === 0 && random.below(10) === 0;
 }
 
+/** Replay files and hints fix a part of the shape, so a scenario that needs this never changes their runs. */
+function drawsWholeShape({ profile = 'default', shape = {} }: ShapeOptions): boolean {
+  return (profile === 'default' || profile === 'adapters') && Object.keys(shape).length === 0;
+}
+
 /** Like `runsLeaks`. It is also drawn by the default profile. */
-function runsDrops(random: Random, { profile = 'default', shape = {} }: ShapeOptions): boolean {
-  return (profile === 'default' || profile === 'adapters') && Object.keys(shape).length === 0 && random.below(8) === 0;
+function runsDrops(random: Random, options: ShapeOptions): boolean {
+  return drawsWholeShape(options) && random.below(8) === 0;
+}
+
+function drawScenarios(random: Random, options: ShapeOptions, upgrades: boolean): AdapterShape {
+  const drawn = drawAdapters(random.fork('adapters'), options.profile === 'jobs');
+  const runsAmqp1 = !upgrades && drawsWholeShape(options) && random.fork('runs amqp1').below(2) === 0;
+  return runsAmqp1 ? withAmqp1(random.fork('amqp1'), drawn) : drawn;
 }
 
 export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
@@ -309,7 +320,7 @@ export function drawShape(random: Random, asked: ShapeOptions): CampaignShape {
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
   const adapters = hasAdapters
     ? {
-        ...drawAdapters(random.fork('adapters'), onlyJobs),
+        ...drawScenarios(random, options, upgradeAt !== null),
         ...(upgradeAt === null && runsDrops(random.fork('runs drops'), options) && { scenarios: ['drops'] }),
         ...(upgradeAt === null && runsLeaks(random.fork('runs leaks'), options) && LEAKS),
         ...(fixedAdapters?.scenarios?.includes('leaks') === true && LEAKS),

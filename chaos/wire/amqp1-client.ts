@@ -205,6 +205,8 @@ export interface Amqp1SessionOptions {
   readonly keepsWindow?: boolean;
   /** Of its transfers and deliveries. Start near 2^32 to make them wrap. */
   readonly firstId?: number;
+  /** A larger message is split into several transfers. */
+  readonly payloadBytesMax?: number;
 }
 
 export class Amqp1Session {
@@ -227,7 +229,7 @@ export class Amqp1Session {
   constructor(client: Amqp1Client, channel: number, options: Amqp1SessionOptions) {
     this.client = client;
     this.#channel = channel;
-    this.#options = { incomingWindow: 2048, keepsWindow: true, firstId: 0, ...options };
+    this.#options = { incomingWindow: 2048, keepsWindow: true, firstId: 0, payloadBytesMax: FRAME_BYTES_MAX - TRANSFER_BYTES, ...options };
     const { incomingWindow, firstId } = this.#options;
     this.#nextOutgoingId = this.#nextDeliveryId = firstId;
     this.#windowLeft = incomingWindow;
@@ -289,7 +291,7 @@ export class Amqp1Session {
 
   transfer(link: Amqp1Link, bytes: Buffer, given: Given<'transfer'>, resolve: Unsent['resolve']): void {
     const deliveryId = this.#nextDeliveryId;
-    const most = FRAME_BYTES_MAX - TRANSFER_BYTES;
+    const most = this.#options.payloadBytesMax;
     const first = { deliveryId, deliveryTag: Buffer.from(String(deliveryId)), messageFormat: 0, ...given };
     this.#nextDeliveryId = (deliveryId + 1) >>> 0;
     for (let at = 0; at === 0 || at < bytes.length; at += most) {

@@ -105,30 +105,40 @@ async function readEvents(context: ScenarioContext, user: User, events: TrackedQ
   await reader.done;
 }
 
+export async function openAccounts(context: ScenarioContext): Promise<Accounts> {
+  const { name, ledger, random } = context;
+  const events = ledger.queue(`${name}.events`, { topic: null });
+  const [source, debits, credits] = await Promise.all([
+    openAccount(context, 'source', 1 + random.below(2)),
+    openAccount(context, 'debits'),
+    openAccount(context, 'credits', 1 + random.below(2)),
+    createTopic(context, events.name),
+  ]);
+  const trouble = (['none', 'deleted', 'purged'] as const)[random.below(3)];
+  if (trouble === 'purged') purgeOnce(context, random.below(2) === 0 ? source : credits);
+  const hazards = [await fullQueues(context), ...(trouble === 'deleted' ? [[deletedQueue(context)]] : [])] as const;
+  return { source, debits, credits, events, hazards };
+}
+
+/** Also feeds the source, and consumes what the movers send. */
+export function startMovers(context: ScenarioContext, accounts: Accounts, movers: Readonly<Record<string, Mover>>): void {
+  const { source, debits, credits, events } = accounts;
+  const bank = new Bank(context, accounts);
+  startPublisher(context, 'feeder', () => toQueue(source), { everyMs: 200, mode: 'confirm' });
+  context.task('burster', (user) => feedBursts(context, user, source));
+  for (const [name, move] of Object.entries(movers)) context.spawn(name, (user) => move(context, user, bank));
+  startConsumer(context, 'debits', debits);
+  startConsumer(context, 'credits', credits);
+  context.spawn('events', (user) => readEvents(context, user, events));
+}
+
 export const transfers: Scenario = {
   protocols: ['amqp', 'stomp', 'openwire'],
   settings: ['amqp.guest.loopback.only=false'],
   async start(context) {
-    const { name, ledger, random } = context;
-    const events = ledger.queue(`${name}.events`, { topic: null });
-    const [source, debits, credits] = await Promise.all([
-      openAccount(context, 'source', 1 + random.below(2)),
-      openAccount(context, 'debits'),
-      openAccount(context, 'credits', 1 + random.below(2)),
-      createTopic(context, events.name),
-    ]);
-    const trouble = (['none', 'deleted', 'purged'] as const)[random.below(3)];
-    if (trouble === 'purged') purgeOnce(context, random.below(2) === 0 ? source : credits);
-    const hazards = [await fullQueues(context), ...(trouble === 'deleted' ? [[deletedQueue(context)]] : [])] as const;
-    const accounts = { source, debits, credits, events, hazards };
-    const bank = new Bank(context, accounts);
+    const accounts = await openAccounts(context);
     await startBatches(context, accounts);
     await startChains(context);
-    startPublisher(context, 'feeder', () => toQueue(source), { everyMs: 200, mode: 'confirm' });
-    context.task('burster', (user) => feedBursts(context, user, source));
-    for (const [protocol, move] of Object.entries(MOVERS)) context.spawn(protocol, (user) => move(context, user, bank));
-    startConsumer(context, 'debits', debits);
-    startConsumer(context, 'credits', credits);
-    context.spawn('events', (user) => readEvents(context, user, events));
+    startMovers(context, accounts, MOVERS);
   },
 };
