@@ -51,11 +51,11 @@ export abstract class IncomingLink extends Link {
   }
 
   onTransfer(transfer: Composite<'transfer'>, payload: Buffer): void {
-    if (this.state !== 'attached') return this.onDiscarded(transfer);
+    if (this.state !== 'attached') return this.#discard(transfer);
     const fault = this.#receive(transfer, payload);
     if (fault === null) return;
+    this.#discard(transfer, fault);
     this.fail(fault);
-    this.onDiscarded(transfer);
   }
 
   whenIdle(): Promise<void> {
@@ -88,9 +88,23 @@ export abstract class IncomingLink extends Link {
 
   /** The client gets the outcomes of its messages before the detach. */
   protected async release(_ending: Ending): Promise<Fault | null> {
+    if (this.#partial !== null) this.#failTransaction(this.#partial.first);
     this.#dropPartial();
     await this.whenIdle();
     return null;
+  }
+
+  #discard(transfer: Composite<'transfer'>, cause?: Fault): void {
+    this.#failTransaction(transfer, cause);
+    this.onDiscarded(transfer);
+  }
+
+  /** A client waits only for the discharge, which must not commit without a send that was lost with its link. */
+  #failTransaction({ state }: Composite<'transfer'>, cause?: Fault): void {
+    if (state?.kind !== 'transactional-state') return;
+    const transaction = this.transactions.find(state.txnId);
+    if (!(transaction instanceof Fault))
+      transaction.fail(cause ?? new Fault('illegal-state', 'the link of one of its sends has ended'));
   }
 
   #dropPartial(): void {

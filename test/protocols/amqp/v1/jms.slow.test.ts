@@ -94,6 +94,22 @@ it('rolls back after a refused send, for a full queue, and with its coordinator 
     expect(bodiesOf(await drain(session, queue('full')))).toEqual(['first']);
   }));
 
+it('rolls back if a send is lost with its link', () =>
+  scene({ settings: ['amqp.max.message.bytes=2000'] }, async ({ connect, drain }) => {
+    const client = await connect(JMS);
+    // The second session splits the large message, and names the transaction only in its first transfer.
+    for (const session of [client.begin(), client.begin({ payloadBytesMax: 500 })]) {
+      const { begin } = await coordinator(session);
+      const [good, failing] = [await session.sender(queue('q')), await session.sender(queue('q'))];
+      const [first, second] = [await begin(), await begin()];
+      for (const each of [first, second]) await each.send(good, message('half'));
+      await Promise.all([first.send(failing, message('x'.repeat(3000))), second.send(failing, message('behind it'))]);
+      expect(errorOf(failing)).toMatch(/^amqp:link:message-size-exceeded/);
+      for (const each of [first, second]) expect(errorOf(await each.discharge())).toMatch(/^amqp:transaction:rollback/);
+    }
+    expect(bodiesOf(await drain(client.begin(), queue('q')))).toEqual([]);
+  }));
+
 it('selects by typed properties, browses without taking, and orders by priority', () =>
   scene({}, async ({ connect, drain }) => {
     const session = (await connect(JMS)).begin();
