@@ -229,7 +229,13 @@ export class Amqp1Session {
   constructor(client: Amqp1Client, channel: number, options: Amqp1SessionOptions) {
     this.client = client;
     this.#channel = channel;
-    this.#options = { incomingWindow: 2048, keepsWindow: true, firstId: 0, payloadBytesMax: FRAME_BYTES_MAX - TRANSFER_BYTES, ...options };
+    this.#options = {
+      incomingWindow: 2048,
+      keepsWindow: true,
+      firstId: 0,
+      payloadBytesMax: FRAME_BYTES_MAX - TRANSFER_BYTES,
+      ...options,
+    };
     const { incomingWindow, firstId } = this.#options;
     this.#nextOutgoingId = this.#nextDeliveryId = firstId;
     this.#windowLeft = incomingWindow;

@@ -90,7 +90,13 @@ class Receiver {
 
   constructor(context: ScenarioContext, user: User, link: Amqp1Link, subscription: Amqp1Subscription, since: number) {
     const { source } = subscription;
-    [this.#context, this.#user, this.#link, this.#subscription, this.#since] = [context, user, link, subscription, since];
+    [this.#context, this.#user, this.#link, this.#subscription, this.#since] = [
+      context,
+      user,
+      link,
+      subscription,
+      since,
+    ];
     this.#consumer = source.queue.consumer(user.name);
     onClose(link.session.client, () => this.#consumer.close());
     link.onDetached = () => {

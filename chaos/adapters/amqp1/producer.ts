@@ -39,7 +39,10 @@ function resolve(message: TrackedMessage, outcome: AnyComposite | null): void {
   if (outcome === null) message.unknown();
   else if (outcome.kind === 'accepted') message.confirmed();
   else if (outcome.kind === 'released') message.unroutable();
-  else message.failed(outcome.kind === 'rejected' && outcome.error?.kind === 'error' ? describe(outcome.error) : outcome.kind);
+  else
+    message.failed(
+      outcome.kind === 'rejected' && outcome.error?.kind === 'error' ? describe(outcome.error) : outcome.kind,
+    );
 }
 
 /** It pipelines unsettled sends. Now and then it detaches before their outcomes, which must still arrive. */

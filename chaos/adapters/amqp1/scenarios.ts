@@ -47,7 +47,11 @@ const work = amqpScenario(async (context) => {
   const exchange = await admin.exchange('both', 'fanout');
   for (const queue of [jobs, copies]) await admin.bind(queue, exchange);
   spawnProducer(context, 'producer', planFor(jobs, 200));
-  spawnProducer(context, 'fanout', { topic: `/exchanges/${exchange}`, everyMs: 600, next: () => ({ to: [jobs, copies] }) });
+  spawnProducer(context, 'fanout', {
+    topic: `/exchanges/${exchange}`,
+    everyMs: 600,
+    next: () => ({ to: [jobs, copies] }),
+  });
   context.spawn('pre-settled', (user) => producePreSettled(context, user, planFor(jobs, 300)));
   for (const name of ['worker1', 'worker2']) spawnConsumer(context, name, subscriptionTo(context, jobs, true));
   spawnConsumer(context, 'undertaker', subscriptionTo(context, dead));

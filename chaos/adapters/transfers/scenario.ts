@@ -121,7 +121,11 @@ export async function openAccounts(context: ScenarioContext): Promise<Accounts> 
 }
 
 /** Also feeds the source, and consumes what the movers send. */
-export function startMovers(context: ScenarioContext, accounts: Accounts, movers: Readonly<Record<string, Mover>>): void {
+export function startMovers(
+  context: ScenarioContext,
+  accounts: Accounts,
+  movers: Readonly<Record<string, Mover>>,
+): void {
   const { source, debits, credits, events } = accounts;
   const bank = new Bank(context, accounts);
   startPublisher(context, 'feeder', () => toQueue(source), { everyMs: 200, mode: 'confirm' });
