@@ -15,7 +15,8 @@ import { StateBadge } from './queue-job.tsx';
 type Relatives = Api<'Relatives'>;
 
 const COLUMNS: readonly Column<Relatives['children'][number]>[] = [
-  { title: 'Child', cell: ({ id }) => <JobLink id={id} /> },
+  // The id of a lost child may mean a job of a later queue.
+  { title: 'Child', cell: ({ id, cause }) => (cause === 'lost' ? <bdi class="mono">{visible(id)}</bdi> : <JobLink id={id} />) },
   { title: 'State', cell: ({ state }) => <StateBadge state={state} /> },
   { title: 'Attempts', kind: 'number', cell: ({ state, attempts }) => (state === 'waiting' ? '–' : count(attempts)) },
   {

@@ -1,5 +1,6 @@
 /** The page of one job: its state, what its workers have reported, its parent and children, its trace and its actions. */
 import type { ComponentChildren, VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { Badge, Card, Empty, Heading, Loaded, Notice, Stat } from '../parts/basics.tsx';
 import { JobLink, placeOfId } from '../parts/job-link.tsx';
 import type { JobPlace } from '../parts/job-link.tsx';
@@ -93,7 +94,7 @@ function Details({ job, relatives }: Omit<Shown, 'place'>): VNode {
       )}
       {origin !== null && (
         <Notice tone="info">
-          The dead letter of <JobLink {...origin} />
+          The dead letter of {origin.deleted === true ? <bdi>{visible(origin.id)}, whose queue has been deleted</bdi> : <JobLink {...origin} />}
         </Notice>
       )}
       {relatives !== null && <Children {...relatives} />}
@@ -118,6 +119,15 @@ function Details({ job, relatives }: Omit<Shown, 'place'>): VNode {
   );
 }
 
+/** A list links a dead letter here with `?origin`, because only this request tells whether its job's id still means that job. */
+function useOriginInstead(job: Job | null): void {
+  const origin = usePlace().query['origin'] === undefined ? null : job?.origin;
+  const target = origin == null || origin.deleted === true ? null : link(['jobs', origin.id], { group: origin.group });
+  useEffect(() => {
+    if (target !== null) location.replace(target);
+  }, [target]);
+}
+
 function PlacedJob({ id, at }: { id: string; at: JobPlace }): VNode {
   const { topic, partition, offset } = at;
   const queue = useLive<Api<'Queue'>>(apiUrl(['queues', topic]), 5000);
@@ -127,6 +137,7 @@ function PlacedJob({ id, at }: { id: string; at: JobPlace }): VNode {
   const isKnown = (queue.data ?? queue.error) !== null;
   const live = useLive<Job>(isKnown ? apiUrl(['queues', topic, 'job'], { partition, offset, group }) : null);
   const job = live.data;
+  useOriginInstead(job);
   const page = { partition, offset, skip: useOffset(), limit: PAGE_ROWS };
   const tree = useLive<Api<'Relatives'>>(
     job?.inTree === true ? apiUrl(['jobs', topic, 'relatives'], page) : null,

@@ -80,7 +80,7 @@ function Actions({ group, message }: { group: string | null; message: Message })
   const { topic, partition, offset, state, deadLetter } = message;
   const job = { topic, partition, offset, state, group };
   const page = (
-    <a href={deadLetter === null ? jobLink(message, group) : jobLink(deadLetter.origin, deadLetter.group)}>Job page</a>
+    <a href={jobLink(message, group, deadLetter !== null)}>Job page</a>
   );
   if (state === 'forwarding') return page;
   return (

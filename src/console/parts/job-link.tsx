@@ -9,8 +9,9 @@ export interface JobPlace {
   readonly offset: number;
 }
 
-export function jobLink({ topic, partition, offset }: JobPlace, group: string | null = null): string {
-  return link(['jobs', `${topic}:${partition}:${offset}`], { group });
+/** @param toOrigin it is a dead letter, and the link leads on to the job that failed */
+export function jobLink({ topic, partition, offset }: JobPlace, group: string | null = null, toOrigin = false): string {
+  return link(['jobs', `${topic}:${partition}:${offset}`], { group, origin: toOrigin ? 'true' : null });
 }
 
 export function placeOfId(id: string): JobPlace | null {

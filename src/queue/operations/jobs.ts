@@ -1,8 +1,8 @@
 /** The state, errors, progress and result of messages of one partition, finished or not. */
 import type { JobQuery } from '../engine/index.ts';
-import { mapResult, outOfRange, REQUEST_TIMEOUT_MS } from '../service/index.ts';
+import { ok, outOfRange, REQUEST_TIMEOUT_MS } from '../service/index.ts';
 import type { Jobs } from '../service/index.ts';
-import { withLetters } from './admin/failed-jobs.ts';
+import { withLetters, withOrphans } from './admin/failed-jobs.ts';
 import { READ } from './operation.ts';
 import type { Operation } from './operation.ts';
 import { partitionOf } from './partitions.ts';
@@ -19,10 +19,9 @@ export const jobs: Operation<JobQuery & { readonly partition: number; readonly f
       REQUEST_TIMEOUT_MS + (waitMs ?? 0),
     );
     if (found.kind === 'error' || waitMs !== null) return found;
-    return mapResult(await withLetters(call, partition, found.value.jobs, findsLetters), (all) => ({
-      ...found.value,
-      jobs: all,
-    }));
+    const all = await withLetters(call, partition, found.value.jobs, findsLetters);
+    if (all.kind === 'error') return all;
+    return ok({ ...found.value, jobs: findsLetters === true ? await withOrphans(call, partition, all.value) : all.value });
   },
   audit: null,
 };

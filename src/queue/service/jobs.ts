@@ -8,6 +8,8 @@ export interface Job extends engine.JobStatus {
   readonly dueAt: number | null;
   /** Set for a failed job whose dead letter was looked for. `unknown`: only a search could tell. */
   readonly letter?: 'found' | 'missing' | 'unknown';
+  /** It is a dead letter, and the queue that it came from has been deleted. */
+  readonly isOrphan?: true;
 }
 
 export interface Jobs {

@@ -183,6 +183,20 @@ describe('a job', () => {
     await expect.poll(() => row('pages:0:').filter({ hasText: 'ready' }).count(), WAIT).toBe(14);
     await closed();
   });
+
+  it('is not mistaken for the one with its id in a later queue', async () => {
+    const old = await client.queue('again');
+    await old.send('earlier');
+    await (await old.receive({ wait: 30_000 }))[0].reject();
+    await expect.poll(async () => (await api('GET', 'queues/again/job?partition=0&offset=0').catch(() => null))?.hasDeadLetter, WAIT).toBe(true);
+    await api('DELETE', 'topics/again');
+    await api('POST', 'queues', { name: 'again' });
+    await api('POST', 'queues/again/messages', values(1));
+    await visit('queues/again.dlq/messages');
+    await row('earlier').getByRole('link', { name: 'Job page' }).click();
+    await see('again:0:0, whose queue has been deleted');
+    await heading('again.dlq:0:0');
+  });
 });
 
 describe('a change', () => {

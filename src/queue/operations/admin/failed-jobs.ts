@@ -92,6 +92,17 @@ export async function withLetters(
   return ok(filled);
 }
 
+/** Marks the dead letters whose own queue is gone. It tells nothing of a queue that the caller may not describe. */
+export function withOrphans(call: Call, partition: number, jobs: readonly Job[]): Promise<readonly Job[]> {
+  const [finder, place] = [LetterFinder.of(call.context), { topicId: call.topic.id, partition }];
+  const marked = jobs.map(async (job): Promise<Job> => {
+    const origin = job.letter === 'found' ? undefined : readDeadLetter(job.message?.headers ?? [])?.origin.topic;
+    if (origin === undefined || call.access?.allows('describe', 'topic', origin) === false) return job;
+    return (await finder.isOrphan(place, job.offset, origin)) ? { ...job, isOrphan: true } : job;
+  });
+  return Promise.all(marked);
+}
+
 /** For each of a queue's job ids, whether a dead letter may have it. Null if a leader did not respond. */
 export async function haveLetters(
   context: OperationContext,

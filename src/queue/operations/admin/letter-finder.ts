@@ -89,6 +89,7 @@ export class LetterFinder {
   /** Resolves once these letters are no longer being redriven, or after a short time. */
   readonly untilLeft: LeaderCall<readonly number[], true>;
   readonly #find: LeaderCall<FindRequest, FindResponse>;
+  readonly #sourceOf: LeaderCall<number, { readonly topicId: string | null }>;
   readonly #mayHave: LeaderCall<readonly string[], readonly boolean[] | 'behind'>;
   readonly #context: OperationContext;
   readonly #indexes = new Map<Subscription, LetterIndex>();
@@ -112,6 +113,7 @@ export class LetterFinder {
       const found = keys.map((key) => index.candidates(key).next().done !== true);
       return letters.closed ? null : found;
     });
+    this.#sourceOf = this.#define('letters-source', isCount, async (letters, offset: number) => ({ topicId: await letters.forwardedFrom(offset) }));
     this.untilLeft = this.#define(
       'letters-left',
       (offsets) => Array.isArray(offsets) && offsets.every(isCount),
@@ -141,6 +143,15 @@ export class LetterFinder {
     };
     const results = await Promise.all(keys.length === 0 ? [] : partitionsOf(queues).map(ask));
     return results.find((result) => result.kind === 'error') ?? ok({ letters, isPartial });
+  }
+
+  /** Whether the queue that this letter came from has been deleted, even if another has its name. False if nothing proves that. */
+  async isOrphan(place: PartitionRef, offset: number, origin: string): Promise<boolean> {
+    const image = this.#context.image();
+    const named = image.topicsByName.get(origin);
+    if (named === undefined) return true;
+    const source = image.featureLevel < FeatureLevel.V10 ? null : await this.#sourceOf(place, offset);
+    return source?.kind === 'ok' && isOfPredecessor(image, named.id, source.value.topicId);
   }
 
   /** For each job id, whether a letter may have it. It asks only the indexes, so a yes can be wrong. */

@@ -1,5 +1,5 @@
 /** The operations of child jobs: `children` pages through a parent's children, and `tree` says where jobs stand among their relatives. */
-import { queueMode } from '../../../cluster/metadata/index.ts';
+import { haveSameOrigin, queueMode } from '../../../cluster/metadata/index.ts';
 import { WAIT_LIMITS } from '../../../message/index.ts';
 import type { AttemptError, FailurePolicy } from '../../../message/index.ts';
 import type { ChildBatch, JobStatus, Wait } from '../../engine/index.ts';
@@ -59,6 +59,10 @@ export interface TreeRequest {
 const LOST = { state: 'failed', cause: 'lost', attempts: 0, errors: [], result: null } as const;
 const ENDED = queueError('stale', 'the job has finished or gone on to another stage, so its children are forgotten');
 const UNKNOWN_QUEUE = queueError('unavailable', "a child's queue is not known on this node yet, or is being restored");
+
+function lostOutcome({ index }: Child): QueueError {
+  return queueError('conflict', `the outcome of the child at index ${index} is lost, because its queue was deleted or lost records: send the job again`);
+}
 
 function checkJob({ topic }: Call, { partition, offset }: MessageId): QueueError | null {
   if (queueMode(topic) !== 'queue')
@@ -151,8 +155,12 @@ export const children: Operation<PageRequest, ChildPage, NodeChildren> = {
     const page = denial ?? (await readPage(call, request, wait, service));
     if (page.kind === 'error') return page;
     // The claims go with the wait, which is no loss.
-    const current = page.value.some(({ cause }) => cause === 'lost') ? await waitWith(wait.token) : found;
-    return current.kind === 'error' ? current : ok({ children: page.value, total: wait.order.length });
+    const lost = page.value.find(({ cause }) => cause === 'lost');
+    const current = lost === undefined ? found : await waitWith(wait.token);
+    if (current.kind === 'error') return current;
+    // Only a resumed job has a token. Unless it continues on failure, its handler counts on every child having completed.
+    if (lost !== undefined && request.token !== undefined && wait.onFailure !== 'continue') return lostOutcome(lost);
+    return ok({ children: page.value, total: wait.order.length });
   },
   audit: null,
 };
@@ -166,8 +174,11 @@ async function treeNode(
   const found = await service.relatives(caller, { offset });
   if (found.kind === 'error') return found;
   const { wait, deadline, parent: above } = found.value;
+  // In a queue that was created again, the parent's id means another job.
+  const named = above && call.context.image().topicsByName.get(above.topic);
+  const isReplaced = above !== null && named != null && !haveSameOrigin(above.topicId, named.id);
   const parent =
-    above !== null && mayDescribe(call, above.topic) ? `${above.topic}:${above.partition}:${above.offset}` : null;
+    above !== null && !isReplaced && mayDescribe(call, above.topic) ? `${above.topic}:${above.partition}:${above.offset}` : null;
   if (wait === null) return ok({ parent, wait });
   const { stage, onFailure, batches, order } = wait;
   const answers = await Promise.all(
