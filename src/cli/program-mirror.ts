@@ -99,9 +99,8 @@ export function addMirrorCommands(program: Command, on: On): void {
   on(rescue, async (context, [name = ''], options) =>
     (await import('./commands/mirror-rescue.ts')).rescueMirror(context, name, options),
   );
-  const remove = named('delete', 'delete a mirror and its credentials; promoted topics stay').option(
-    '--delete-topics',
-    'also delete its read-only topics with their records',
-  );
+  const remove = named('delete', 'delete a mirror and its credentials; promoted topics stay')
+    .option('--delete-topics', 'also delete its read-only topics with their records')
+    .option('--dry-run', 'only show what --delete-topics would delete');
   on(remove, async (context, [name = ''], options) => (await load()).deleteMirror(context, name, options));
 }

@@ -7,6 +7,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { asTyped, printable, table } from '../output.ts';
+import { previewed } from './preview.ts';
 
 /** The largest body that the API takes. */
 const FILE_BYTES_MAX = 4 << 20;
@@ -57,6 +58,23 @@ function importTable({ dryRun, results }: Imported): string {
 const showImport = (context: CliContext, imported: Imported): Promise<void> =>
   show(context, { value: imported, items: imported.results, table: () => importTable(imported) });
 
+/** The file as these options import it. Null if it is no JSON, which the import reports. */
+function previewBody(
+  text: string,
+  { acls, vhost }: { acls: boolean | undefined; vhost: string | undefined },
+): object | null {
+  try {
+    const file = JSON.parse(text) as object;
+    return {
+      ...file,
+      ...(acls === false && { acls: undefined }),
+      ...(vhost !== undefined && { original_vhost_name: vhost }),
+    };
+  } catch {
+    return null;
+  }
+}
+
 export async function importDefinitions(
   context: CliContext,
   name: string,
@@ -65,14 +83,21 @@ export async function importDefinitions(
   const file = await readTextFile(name, 'definitions file', FILE_BYTES_MAX);
   if ('problem' in file) throw new CliError(EXIT.data, file.problem);
   if (file.text.trim() === '') throw new CliError(EXIT.data, `${name} is empty`);
-  try {
+  let exitCode: number = EXIT.ok;
+  const apply = async (): Promise<void> => {
     const imported = (await context.access.api(
       'POST',
       apiPath(['definitions'], { dryRun, users, parameters, vhost, ...(acls === false && { acls: 'false' }) }),
       file.text,
     )) as Imported;
     await showImport(context, imported);
-    return imported.results.some(({ error }) => error !== null) ? EXIT.data : EXIT.ok;
+    if (imported.results.some(({ error }) => error !== null)) exitCode = EXIT.data;
+  };
+  const body = previewBody(file.text, { acls, vhost });
+  try {
+    // A dry run has its own output, so it gets the same warnings as the import.
+    await (body === null ? apply() : previewed(context, { path: ['definitions'], body }, apply));
+    return exitCode;
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== EXIT.data) throw error;
     const response = error.cause as Partial<Imported> | undefined;

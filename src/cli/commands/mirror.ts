@@ -10,6 +10,8 @@ import type { CliContext } from '../context.ts';
 import { CliError, EXIT, reasonOf } from '../exit-code.ts';
 import { asTyped, counted, facts, listing, printable, table } from '../output.ts';
 import type { Cell } from '../output.ts';
+import { previewed } from './preview.ts';
+import type { DryRun } from './preview.ts';
 
 export interface MirrorOptions {
   readonly from?: string;
@@ -283,8 +285,15 @@ export async function promoteMirror(
 export async function deleteMirror(
   context: CliContext,
   name: string,
-  { deleteTopics = false }: { readonly deleteTopics?: boolean },
+  { deleteTopics = false, dryRun = false }: { readonly deleteTopics?: boolean } & DryRun,
 ): Promise<void> {
+  if (deleteTopics)
+    return previewed(context, { path: ['mirrors', name, 'delete'], dryRun }, () => removeMirror(context, name, true));
+  if (dryRun) throw new CliError(EXIT.usage, '--dry-run needs --delete-topics', 'without it, no topic is deleted');
+  return removeMirror(context, name, false);
+}
+
+async function removeMirror(context: CliContext, name: string, deleteTopics: boolean): Promise<void> {
   const existed = (await listAll(context)).some((mirror) => mirror.name === name);
   let attempts = 0;
   await ask(context, name, (admin) => {

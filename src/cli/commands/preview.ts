@@ -76,11 +76,14 @@ export async function previewed(
     return showPreview(context, preview);
   }
   if (preview instanceof CliError && isUndoneByMirror(preview)) throw preview;
-  const { effects, unknown } = preview instanceof CliError ? { effects: [], unknown: [preview.message] } : preview;
-  for (const { text, indirect } of effects) if (indirect) warn(context, `this ${text}`);
+  const unchecked = (text: string): void => warn(context, `the effects of this change were not checked: ${text}`);
+  if (!(preview instanceof CliError)) {
+    for (const { text, indirect } of preview.effects) if (indirect) warn(context, `this ${text}`);
+    for (const text of preview.unknown) unchecked(text);
+  }
   await change();
   // A change that is refused has said why itself.
-  for (const text of unknown) warn(context, `the effects of this change were not checked: ${text}`);
+  if (preview instanceof CliError) unchecked(preview.message);
 }
 
 /** For a change of the group's offsets in these topics. */

@@ -16,7 +16,10 @@ type Relatives = Api<'Relatives'>;
 
 const COLUMNS: readonly Column<Relatives['children'][number]>[] = [
   // The id of a lost child may mean a job of a later queue.
-  { title: 'Child', cell: ({ id, cause }) => (cause === 'lost' ? <bdi class="mono">{visible(id)}</bdi> : <JobLink id={id} />) },
+  {
+    title: 'Child',
+    cell: ({ id, cause }) => (cause === 'lost' ? <bdi class="mono">{visible(id)}</bdi> : <JobLink id={id} />),
+  },
   { title: 'State', cell: ({ state }) => <StateBadge state={state} /> },
   { title: 'Attempts', kind: 'number', cell: ({ state, attempts }) => (state === 'waiting' ? '–' : count(attempts)) },
   {

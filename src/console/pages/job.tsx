@@ -94,7 +94,12 @@ function Details({ job, relatives }: Omit<Shown, 'place'>): VNode {
       )}
       {origin !== null && (
         <Notice tone="info">
-          The dead letter of {origin.deleted === true ? <bdi>{visible(origin.id)}, whose queue has been deleted</bdi> : <JobLink {...origin} />}
+          The dead letter of{' '}
+          {origin.deleted === true ? (
+            <bdi>{visible(origin.id)}, whose queue has been deleted</bdi>
+          ) : (
+            <JobLink {...origin} />
+          )}
         </Notice>
       )}
       {relatives !== null && <Children {...relatives} />}

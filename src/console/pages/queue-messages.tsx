@@ -79,9 +79,7 @@ function Status({ message: { state, dueAt, lockLeftMs, runMs, deadLetter, cause 
 function Actions({ group, message }: { group: string | null; message: Message }): VNode {
   const { topic, partition, offset, state, deadLetter } = message;
   const job = { topic, partition, offset, state, group };
-  const page = (
-    <a href={jobLink(message, group, deadLetter !== null)}>Job page</a>
-  );
+  const page = <a href={jobLink(message, group, deadLetter !== null)}>Job page</a>;
   if (state === 'forwarding') return page;
   return (
     <div class="actions">

@@ -21,7 +21,10 @@ export const jobs: Operation<JobQuery & { readonly partition: number; readonly f
     if (found.kind === 'error' || waitMs !== null) return found;
     const all = await withLetters(call, partition, found.value.jobs, findsLetters);
     if (all.kind === 'error') return all;
-    return ok({ ...found.value, jobs: findsLetters === true ? await withOrphans(call, partition, all.value) : all.value });
+    return ok({
+      ...found.value,
+      jobs: findsLetters === true ? await withOrphans(call, partition, all.value) : all.value,
+    });
   },
   audit: null,
 };

@@ -188,7 +188,12 @@ describe('a job', () => {
     const old = await client.queue('again');
     await old.send('earlier');
     await (await old.receive({ wait: 30_000 }))[0].reject();
-    await expect.poll(async () => (await api('GET', 'queues/again/job?partition=0&offset=0').catch(() => null))?.hasDeadLetter, WAIT).toBe(true);
+    await expect
+      .poll(
+        async () => (await api('GET', 'queues/again/job?partition=0&offset=0').catch(() => null))?.hasDeadLetter,
+        WAIT,
+      )
+      .toBe(true);
     await api('DELETE', 'topics/again');
     await api('POST', 'queues', { name: 'again' });
     await api('POST', 'queues/again/messages', values(1));

@@ -113,7 +113,9 @@ export class LetterFinder {
       const found = keys.map((key) => index.candidates(key).next().done !== true);
       return letters.closed ? null : found;
     });
-    this.#sourceOf = this.#define('letters-source', isCount, async (letters, offset: number) => ({ topicId: await letters.forwardedFrom(offset) }));
+    this.#sourceOf = this.#define('letters-source', isCount, async (letters, offset: number) => ({
+      topicId: await letters.forwardedFrom(offset),
+    }));
     this.untilLeft = this.#define(
       'letters-left',
       (offsets) => Array.isArray(offsets) && offsets.every(isCount),

@@ -61,7 +61,10 @@ const ENDED = queueError('stale', 'the job has finished or gone on to another st
 const UNKNOWN_QUEUE = queueError('unavailable', "a child's queue is not known on this node yet, or is being restored");
 
 function lostOutcome({ index }: Child): QueueError {
-  return queueError('conflict', `the outcome of the child at index ${index} is lost, because its queue was deleted or lost records: send the job again`);
+  return queueError(
+    'conflict',
+    `the outcome of the child at index ${index} is lost, because its queue was deleted or lost records: send the job again`,
+  );
 }
 
 function checkJob({ topic }: Call, { partition, offset }: MessageId): QueueError | null {
@@ -178,7 +181,9 @@ async function treeNode(
   const named = above && call.context.image().topicsByName.get(above.topic);
   const isReplaced = above !== null && named != null && !haveSameOrigin(above.topicId, named.id);
   const parent =
-    above !== null && !isReplaced && mayDescribe(call, above.topic) ? `${above.topic}:${above.partition}:${above.offset}` : null;
+    above !== null && !isReplaced && mayDescribe(call, above.topic)
+      ? `${above.topic}:${above.partition}:${above.offset}`
+      : null;
   if (wait === null) return ok({ parent, wait });
   const { stage, onFailure, batches, order } = wait;
   const answers = await Promise.all(

@@ -1,9 +1,14 @@
 /** A preview says what its change then does: in the HTTP API, and in the CLI that shares it. */
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startCluster } from '../../../../chaos/testing.ts';
 import { aclAdd } from '../../../../src/cli/commands/acl.ts';
 import { changeConfig } from '../../../../src/cli/commands/config-change.ts';
 import { closeConnections } from '../../../../src/cli/commands/connection.ts';
+import { importDefinitions } from '../../../../src/cli/commands/definitions.ts';
+import { deleteMirror } from '../../../../src/cli/commands/mirror.ts';
 import { seekGroup } from '../../../../src/cli/commands/group-offsets.ts';
 import { deleteQueue, purgeQueue, subscribeGroup } from '../../../../src/cli/commands/queue.ts';
 import { alterTopic } from '../../../../src/cli/commands/topic.ts';
@@ -12,7 +17,7 @@ import { NodeCrypto } from '../../../../src/platform/runtime/index.ts';
 import { cannedContext } from '../../../cli/canned-context.ts';
 import { amqplibStory } from '../../amqp/amqplib-rig.ts';
 import { MirrorRig } from '../../../mirror/mirror-rig.ts';
-import { startWait } from '../../../rigs/children-rig.ts';
+import { outcomesOf, startWait } from '../../../rigs/children-rig.ts';
 import { askApi, serveApi } from '../../../rigs/http-api-rig.ts';
 import { withClient } from '../../../rigs/job-rig.ts';
 import { ShareMember } from '../../../rigs/share-member.ts';
@@ -318,6 +323,9 @@ it('refuses to change a group that a mirror copies, and no other', async () => {
   await expect(command(cluster, api, seekGroup, 'copied', { to: 'beginning' })).rejects.toThrow('mirror m copies');
   await api.ok('POST /groups/local/offsets', reset);
   expect(await api.preview('mirrors/m/delete')).toEqual(['deletes the records at 2 offsets of t']);
+  expect((await command(cluster, api, deleteMirror, 'm', { deleteTopics: true, dryRun: true })).text).toContain(
+    '2 offsets of t',
+  );
   await api.ok('POST /mirrors/m/promote', {});
   await cluster.run(20_000);
   await api.ok('POST /groups/copied/offsets', reset);
@@ -426,3 +434,106 @@ it('counts the records of a share group that its configs may fail', async () => 
   expect(await configs(stricter)).toHaveLength(3);
   expect(await configs({ 'share.delivery.count.limit': '10', 'share.auto.offset.reset': 'earliest' })).toEqual([]);
 });
+
+it.each(['fail', 'bury', 'continue'])(
+  'tells of a resumed parent that loses its outcomes, and hides no loss from it (%s)',
+  (onFailure) =>
+    withClient({}, async ({ cluster, client, run }) => {
+      const { ok, preview } = apiOf(cluster);
+      const [parents, work] = await run([client.queue('parents'), client.queue('work')]);
+      await startWait(run, parents, work, [1], { onFailure });
+      await run((await run(work.receive()))[0].ack({ result: 42 }));
+      await cluster.run(3000);
+      expect(await preview('topics/work/delete')).toContain(
+        onFailure === 'continue'
+          ? 'lets 1 parent job in parents go on with a failed child'
+          : 'fails 1 parent job in parents',
+      );
+      await ok('DELETE /topics/work');
+      const [job] = await run(parents.receive());
+      const read = await run(outcomesOf(job).then(([{ cause }]) => cause, String));
+      expect(read).toMatch(onFailure === 'continue' ? /^lost$/ : /the outcome of the child at index 0 is lost/);
+    }),
+);
+
+it('lists the indirect effects first if there are too many', () =>
+  withClient({}, async ({ cluster }) => {
+    const { ok } = apiOf(cluster);
+    const names = Array.from({ length: 101 }, (_, at) => `t${at}`);
+    await ok('POST /definitions', { version: 1, topics: names.map((name) => ({ name, partitions: 1 })) });
+    const old = names.pop();
+    await ok(`POST /topics/${old}/records`, values(5));
+    await cluster.run(70_000);
+    for (const name of names) await ok(`POST /topics/${name}/records`, values(9));
+    const { effects, unknown } = await ok('POST /preview/cluster/configs', { 'log.retention.ms': '1m' });
+    expect([effects.length, unknown]).toEqual([100, ['1 more effect: too many to list']]);
+    expect(effects.at(-1)).toMatchObject({ topic: old, count: 5, indirect: true });
+  }));
+
+it('counts what a way of counting, a compaction lag, forwarding or the deletion of a history removes', () =>
+  withClient({}, async ({ cluster, client, run }) => {
+    const { ok, preview } = apiOf(cluster);
+    const capped = { 'queue.max.bytes': '100', 'queue.max.bytes.counted': 'values', 'queue.overflow': 'drop-head' };
+    await ok('POST /queues', { name: 'capped', configs: capped });
+    await ok('POST /queues/capped/messages', values(50));
+    expect(await preview('topics/capped/configs', { 'queue.max.bytes.counted': 'stored' })).toEqual([
+      'dead-letters up to 50 messages of capped, which exceed the limit',
+    ]);
+
+    const compacted = { 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '7d' };
+    await ok('POST /topics', { name: 'c', partitions: 1, configs: compacted });
+    await ok('POST /topics/c/records', { records: [1, 2].map(() => ({ key: 'k', value: 'v' })) });
+    expect(await preview('topics/c/configs', { 'min.compaction.lag.ms': '0', 'delete.retention.ms': '1s' })).toEqual([
+      'deletes all but the last record of each key, among 2 offsets of c',
+      'deletes tombstones sooner, among 2 offsets of c',
+    ]);
+    expect(await preview('topics/c/configs', { 'min.compaction.lag.ms': '8d' })).toEqual([]);
+
+    const [parents, work] = await run([client.queue('parents'), client.queue('work', { deadLetter: 'bury' })]);
+    await startWait(run, parents, work, [1]);
+    expect(await preview('topics/work/configs', { 'queue.forward.topic': 'capped' })).toContain(
+      'fails up to 1 parent job in parents',
+    );
+
+    for (const [name, key, text] of [
+      ['h', 'queue.history', 'deletes 1 finished message from the history of h'],
+      ['r', 'queue.results.ms', 'deletes the outcomes and results of 1 completed job of r'],
+    ]) {
+      await ok('POST /queues', { name, configs: { [key]: '7d' } });
+      await ok(`POST /queues/${name}/messages`, values(1));
+      await run((await run((await run(client.queue(name))).receive()))[0].ack({ result: 42 }));
+      expect(await preview(`topics/${name}/delete`)).toContain(text);
+    }
+  }));
+
+it.each([false, true])('warns of what an import deletes in the CLI (dry run: %s)', (dryRun) =>
+  withClient({}, async ({ cluster }) => {
+    const api = apiOf(cluster);
+    await api.ok('POST /topics', { name: 't', partitions: 1 });
+    await api.ok('POST /topics/t/records', values(3));
+    await cluster.run(5000);
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'flotilla-import-'));
+    const file = join(folder.path, 'definitions.json');
+    writeFileSync(file, JSON.stringify({ version: 1, topics: [{ name: 't', configs: { 'retention.ms': '30' } }] }));
+    const { notes } = await command(cluster, api, importDefinitions, file, { dryRun });
+    expect(notes).toEqual([expect.stringContaining('this deletes the records at up to 3 offsets of t')]);
+  }),
+);
+
+it('does not take the jobs of a later queue for the parent or the origin of a job', () =>
+  withClient({}, async ({ cluster, client, run }) => {
+    const { ok } = apiOf(cluster);
+    const [parents, work] = await run([client.queue('parents'), client.queue('work')]);
+    await run(parents.send('failing'));
+    await run((await run(parents.receive()))[0].reject());
+    await startWait(run, parents, work, [1]);
+    await cluster.run(3000);
+    const links = async () => [
+      (await ok('GET /jobs/work/relatives?partition=0&offset=0')).parent,
+      (await ok('GET /queues/parents.dlq/job?partition=0&offset=0')).origin,
+    ];
+    expect(await links()).toEqual([expect.stringMatching(/^parents:0:/), { id: 'parents:0:0', group: null }]);
+    await ok('DELETE /topics/parents');
+    await ok('POST /queues', { name: 'parents' });
+    expect(await links()).toEqual([null, { id: 'parents:0:0', group: null, deleted: true }]);
+  }));

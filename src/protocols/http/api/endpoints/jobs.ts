@@ -63,7 +63,10 @@ function jobJson(call: ApiCall, partition: number, found: FoundJob, keeper?: str
     letter.origin.offset === offset;
   return {
     hasDeadLetter: found.letter === 'unknown' && state === 'failed' ? null : isOwn || found.letter === 'found',
-    origin: letter === null || isOwn ? null : { id: messageId(letter.origin), group: letter.group, ...(found.isOrphan && { deleted: true }) },
+    origin:
+      letter === null || isOwn
+        ? null
+        : { id: messageId(letter.origin), group: letter.group, ...(found.isOrphan && { deleted: true }) },
     ...{ partition, offset, state, cause: cause ?? '', attempts, dueAt, finishedAt, errors: shownErrors(call, errors) },
     ...(found.label ?? labelOf(found.message?.headers ?? [])),
     inTree: found.isInTree === true,

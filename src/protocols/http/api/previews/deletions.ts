@@ -1,8 +1,11 @@
 /** What the deletion of topics and queues, or a purge, takes with it. */
 import { queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
+import { DEFAULT_RESULTS_MS } from '../../../../message/index.ts';
 import type { FinishedState } from '../../../../message/index.ts';
 import { deadLetterSources } from '../../../../operations/queue-state/index.ts';
+import { subscriptionPolicy } from '../../../../queue/engine/index.ts';
+import type { Operations } from '../../../../queue/operations/index.ts';
 import { ApiError } from '../api-error.ts';
 import { valueOf, viewOf } from '../queue-calls.ts';
 import { historyOf, messagesIn, offsetsBefore, sourceLabel, statesOf, sum, wholeView } from './contents.ts';
@@ -32,6 +35,33 @@ export async function unfinishedOf(effects: Effects, topic: Topic, only?: string
     if (state.consumers > 0)
       effects.direct('stops', topic.name, state.consumers, `stops ${counted(state.consumers, 'consumer')} of ${label}`);
   }
+}
+
+async function finishedOf(
+  operations: Operations,
+  source: { readonly topic: string; readonly group: string },
+  state: FinishedState,
+): Promise<{ readonly count: number; readonly text: string }> {
+  let [count, cursor] = [0, undefined as string | null | undefined];
+  for (let pages = 0; cursor !== null && pages < FINISHED_PAGES_MAX; pages += 1) {
+    const page = valueOf(await operations.run('list', source, { states: [state], max: 1000, cursor }));
+    count += page.jobs.length;
+    ({ cursor } = page);
+  }
+  return { count, text: `${cursor === null ? '' : 'at least '}${counted(count, `${state} job`)}` };
+}
+
+/** A queue's history, and the outcomes that it keeps for longer than that. */
+async function keptOf(effects: Effects, topic: Topic): Promise<void> {
+  const [{ node }, source, label] = [effects.call, { topic: topic.name, group: '' }, effects.label(topic.name)];
+  const { historyMs, resultsMs } = subscriptionPolicy(node.image(), topic, '');
+  const history = historyMs ? await historyOf(effects, source) : null;
+  if (history?.count)
+    effects.direct('deletes', topic.name, history.count, `deletes ${history.text} from the history of ${label}`);
+  if ((resultsMs ?? DEFAULT_RESULTS_MS) <= (historyMs ?? 0)) return;
+  const { count, text } = await finishedOf(node.operations.internal, source, 'completed');
+  if (count > 0)
+    effects.direct('deletes', topic.name, count, `deletes the outcomes and results of ${text} of ${label}`);
 }
 
 async function schedulesOf(effects: Effects, { name: topic }: Topic): Promise<void> {
@@ -68,6 +98,7 @@ export async function deletionEffects(effects: Effects, topics: readonly Topic[]
     await Promise.all([
       mode !== 'queue' && part('records', recordsOf),
       mode !== null && part('messages', unfinishedOf),
+      mode === 'queue' && part('finished jobs', keptOf),
       mode !== null && part('schedules', schedulesOf),
     ]);
     noteSources(effects, topic, names);
@@ -116,15 +147,8 @@ export function finishedEffects(
   state: FinishedState,
 ): Promise<void> {
   return effects.part(`the ${state} jobs`, topic, async () => {
-    let [count, cursor] = [0, undefined as string | null | undefined];
-    for (let pages = 0; cursor !== null && pages < FINISHED_PAGES_MAX; pages += 1) {
-      const page = valueOf(
-        await viewOf(effects.call).operations.run('list', { topic, group }, { states: [state], max: 1000, cursor }),
-      );
-      count += page.jobs.length;
-      ({ cursor } = page);
-    }
-    const jobs = `${cursor === null ? '' : 'at least '}${counted(count, `${state} job`)} of ${sourceLabel(effects, topic, group)}`;
+    const { count, text } = await finishedOf(viewOf(effects.call).operations, { topic, group }, state);
+    const jobs = `${text} of ${sourceLabel(effects, topic, group)}`;
     effects.direct('deletes', topic, count, `discards ${isPartial ? 'the older ones among ' : ''}${jobs}`);
   });
 }

@@ -119,7 +119,12 @@ export class Effects {
     if (this.#unknown.size > UNKNOWN_MAX) unknown.push(counted(this.#unknown.size - UNKNOWN_MAX, 'more part'));
     if (this.#found.length > EFFECTS_MAX)
       unknown.push(`${counted(this.#found.length - EFFECTS_MAX, 'more effect')}: too many to list`);
-    const all = this.#found.toSorted((left, right) => Number(left.indirect) - Number(right.indirect));
-    return { effects: all.slice(0, EFFECTS_MAX), unknown };
+    const sizeOf = ({ count }: Static<typeof Effect>): number => count ?? Number.MAX_SAFE_INTEGER;
+    const ranked = this.#found.toSorted(
+      (left, right) => Number(right.indirect) - Number(left.indirect) || sizeOf(right) - sizeOf(left),
+    );
+    const kept = new Set(ranked.slice(0, EFFECTS_MAX));
+    const effects = this.#found.filter((effect) => kept.has(effect));
+    return { effects: effects.sort((left, right) => Number(left.indirect) - Number(right.indirect)), unknown };
   }
 }

@@ -1,7 +1,12 @@
 /** What new configs do to the log of a topic: retention, compaction, tiering and the rules for writes. */
 import type { NodeId } from '../../../../../raft/index.ts';
 import { partitionTier, queueMode, setTopicConfig } from '../../../../cluster/metadata/index.ts';
-import { topicConfigFlag, topicConfigList, topicReplicationFactor } from '../../../../cluster/metadata/index.ts';
+import {
+  topicConfigFlag,
+  topicConfigList,
+  topicConfigNumber,
+  topicReplicationFactor,
+} from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { retentionInForce } from '../../../../config/index.ts';
 import { liveLeader } from '../../health-facts.ts';
@@ -48,6 +53,15 @@ function retention({ call }: Effects, { image, topic }: Configured, node: NodeId
   return value < 0 ? Infinity : value;
 }
 
+function isCompacted({ image, topic }: Configured, node: NodeId | null): boolean {
+  return topicConfigList(image, topic, 'cleanup.policy', node).includes('compact');
+}
+
+/** Infinity if nothing is compacted. */
+function compactionLimit(of: Configured, node: NodeId, key: string): number {
+  return isCompacted(of, node) ? topicConfigNumber(of.image, of.topic, key, node) : Infinity;
+}
+
 function placeOf(effects: Effects, topic: Topic): string {
   return `${effects.label(topic.name)}${queueMode(topic) === null ? '' : ', finished or not'}`;
 }
@@ -90,11 +104,10 @@ async function bySize(effects: Effects, { topic, limit: retentionBytes }: Tighte
   effects.indirect('deletes', topic.name, count, `deletes the oldest records of ${placeOf(effects, topic)}: ${amount}`);
 }
 
-async function byCompaction(effects: Effects, topic: Topic): Promise<void> {
+async function byCompaction(effects: Effects, topic: Topic, what: string): Promise<void> {
   const count = sum(await offsetsBefore(effects, topic, 'latest'));
   const among = `among ${counted(count, 'offset')} of ${effects.label(topic.name)}`;
-  if (count > 0)
-    effects.indirect('deletes', topic.name, count, `deletes all but the last record of each key, ${among}`);
+  if (count > 0) effects.indirect('deletes', topic.name, count, `deletes ${what}, ${among}`);
 }
 
 async function byUntiering(effects: Effects, topic: Topic): Promise<void> {
@@ -133,18 +146,19 @@ function noteWrites(effects: Effects, before: Configured, { image, topic }: Conf
 export async function logEffects(effects: Effects, before: Configured, after: Configured): Promise<void> {
   const { topic } = after;
   const part = (work: () => Promise<void>): Promise<void> =>
-    effects.part(`the records of ${effects.label(topic.name)} that this deletes`, topic.name, work);
+    effects.part(`what this deletes from ${effects.label(topic.name)}`, topic.name, work);
   const ms = tightened(before, after, (of, node) => retention(effects, of, node, 'ms'));
   const bytes = tightened(before, after, (of, node) => retention(effects, of, node, 'bytes'));
-  const recordsPerKey = tightened(before, after, (of, node) =>
-    topicConfigList(of.image, of.topic, 'cleanup.policy', node).includes('compact') ? 1 : Infinity,
-  );
+  const lag = tightened(before, after, (of, node) => compactionLimit(of, node, 'min.compaction.lag.ms'));
+  const tombstones = tightened(before, after, (of, node) => compactionLimit(of, node, 'delete.retention.ms'));
   const isUntiered = topic.tier !== undefined && !topicConfigFlag(after.image, topic, 'remote.storage.enable');
   noteWrites(effects, before, after);
   await Promise.all([
     ms && part(() => byAge(effects, ms)),
     bytes && part(() => bySize(effects, bytes)),
-    recordsPerKey && part(() => byCompaction(effects, recordsPerKey.topic)),
+    lag && part(() => byCompaction(effects, lag.topic, 'all but the last record of each key')),
+    // A topic that begins to be compacted has that one effect.
+    tombstones && isCompacted(before, null) && part(() => byCompaction(effects, tombstones.topic, 'tombstones sooner')),
     isUntiered && part(() => byUntiering(effects, topic)),
   ]);
 }

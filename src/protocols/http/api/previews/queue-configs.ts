@@ -46,7 +46,9 @@ function overflowOf({ state, after: { lengthMax, bytesMax }, partitions }: Facts
 }
 
 const isTighter = (before: Policy, after: Policy): boolean =>
-  isLower(before.lengthMax, after.lengthMax) || isLower(before.bytesMax, after.bytesMax);
+  isLower(before.lengthMax, after.lengthMax) ||
+  isLower(before.bytesMax, after.bytesMax) ||
+  (after.bytesMax !== null && before.countsValueBytes === true && after.countsValueBytes !== true);
 
 const RULES: readonly Rule[] = [
   {
@@ -97,6 +99,7 @@ const RULES: readonly Rule[] = [
     kind: 'stops',
     count: inStates(...QUEUED),
     text: (messages) => `moves ${messages} to the forwarding topic, instead of delivering them`,
+    ends: QUEUED,
   },
   {
     applies: (before, after) => isStopped(after) && !isStopped(before),
@@ -130,7 +133,8 @@ export async function queueEffects(effects: Effects, before: Configured, after: 
         const count = countOf({ state, after: policy, partitions: topic.partitions.length });
         if (count === 0) continue;
         effects.indirect(kind, topic.name, count, text(`${counted(count, 'message')} of ${label}`, policy));
-        if (kind === 'deletes' || policy.deadLetter !== 'bury') for (const each of ends) ended.add(each);
+        // Only a message that fails can be buried.
+        if (kind !== 'fails' || policy.deadLetter !== 'bury') for (const each of ends) ended.add(each);
       }
       const lost = losesHistory
         ? await historyOf(effects, { topic: topic.name, group }, now - (policy.historyMs ?? 0))

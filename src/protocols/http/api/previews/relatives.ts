@@ -28,6 +28,8 @@ const isUnfinished = ({ state }: ListedChild): boolean => !['completed', 'failed
 
 /** It reads as the node, because a change also reaches the queues that its caller may not read. */
 class TreeWalk {
+  /** Some jobs were not examined. */
+  isPartial = false;
   readonly #effects: Effects;
   readonly #ending: Ending;
   readonly #nodes = new Map<string, Promise<TreeNode | null>>();
@@ -61,7 +63,7 @@ class TreeWalk {
     const { includes, losesOutcomes = false } = this.#ending;
     const isHit = (each: ListedChild): boolean =>
       includes(each.id, each.state) && (losesOutcomes || isUnfinished(each));
-    if ((await this.#childrenOf(parent)).some(isHit)) await this.#loseChild(parent);
+    if ((await this.#childrenOf(parent)).some(isHit)) await this.#loseChild(parent, losesOutcomes);
   }
 
   report(): void {
@@ -80,17 +82,19 @@ class TreeWalk {
     text: (jobs: string) => string,
   ): void {
     const effects = this.#effects;
+    const bound = this.#ending.isUncertain === true ? 'up to ' : '';
     const queues = Map.groupBy(ids, (id) => (effects.mayDescribe(topicOfJob(id)) ? topicOfJob(id) : null));
     for (const [topic, { length }] of queues) {
-      const jobs = `${this.#ending.isUncertain === true ? 'up to ' : ''}${counted(length, noun)}`;
+      const jobs = `${bound}${counted(length, noun)}${this.isPartial ? ' or more' : ''}`;
       effects.indirect(kind, topic, length, text(`${jobs} in ${topic === null ? HIDDEN_QUEUE : effects.label(topic)}`));
     }
   }
 
-  async #loseChild(parent: string): Promise<void> {
+  /** A parent whose wait is over still needs the outcomes. */
+  async #loseChild(parent: string, losesOutcome = false): Promise<void> {
     if (this.#ended.has(parent) || this.#ending.includes(parent, 'waiting')) return;
     const wait = (await this.#node(parent))?.wait;
-    if (wait?.deadline == null) return;
+    if (wait == null || (wait.deadline === null && !losesOutcome)) return;
     if (wait.onFailure === 'continue') return void this.#continuing.add(parent);
     this.#failed.add(parent);
     await this.end(parent);
@@ -147,10 +151,11 @@ async function linkedJobs(effects: Effects, queue: Topic) {
   const reports = (await Promise.all(calls)).flatMap((result) => (result.kind === 'ok' ? result.value : []));
   const missing = partitions.length - new Set(reports.map(({ partition }) => partition)).size;
   if (missing > 0) effects.unknown(WHAT, `no leader responded for ${counted(missing, 'partition')}`);
-  if (reports.some(({ isComplete }) => !isComplete)) effects.unknown(WHAT, 'there are more than are counted here');
+  const isCut = reports.some(({ isComplete }) => !isComplete);
+  if (isCut) effects.unknown(WHAT, 'there are more than are counted here');
   const ids = (field: 'waiting' | 'children'): readonly string[] =>
     reports.flatMap((each) => each[field].map((offset) => messageId({ topic, partition: each.partition, offset })));
-  return { waiting: ids('waiting'), children: ids('children') };
+  return { waiting: ids('waiting'), children: ids('children'), isPartial: isCut || missing > 0 };
 }
 
 export function relativesOfQueues(effects: Effects, topics: readonly Topic[], ending: Ending): Promise<void> {
@@ -160,7 +165,8 @@ export function relativesOfQueues(effects: Effects, topics: readonly Topic[], en
       return effects.unknown(WHAT, 'this needs feature level 10');
     const walk = new TreeWalk(effects, ending);
     await effects.each('queue', queues, async (queue) => {
-      const { waiting, children } = await linkedJobs(effects, queue);
+      const { waiting, children, isPartial } = await linkedJobs(effects, queue);
+      walk.isPartial ||= isPartial;
       const parents = waiting.filter((id) => ending.includes(id, 'waiting'));
       await Promise.all([
         effects.each('parent job', parents, (id) => walk.end(id)),

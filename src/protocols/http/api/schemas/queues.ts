@@ -148,7 +148,15 @@ export const Job = Type.Object({
     'It has failed, and its dead letter is still there. `message` then comes from that, unless the history has it. Null if the lookup could not tell.',
   ),
   origin: nullable(
-    Type.Object({ id: Type.String(), group: nullable(Type.String()), deleted: Type.Optional(Type.Boolean({ description: 'Its queue has been deleted, so the id may mean another job. Lists leave this out.' })) }),
+    Type.Object({
+      id: Type.String(),
+      group: nullable(Type.String()),
+      deleted: Type.Optional(
+        Type.Boolean({
+          description: 'Its queue has been deleted, so the id may mean another job. Lists leave this out.',
+        }),
+      ),
+    }),
     'If this message is itself a dead letter: the job that failed.',
   ),
   message: nullable(StoredRecord, 'Null for a finished job that is neither in the history nor a dead letter.'),
