@@ -130,6 +130,9 @@ await runSuite({
       },
       reason: "rhea reads RabbitMQ's encoding of true as 1",
     },
+    'proton/body: none': { outcome: 'None', reason: 'RabbitMQ requires a body section' },
+    'proton/selector': { outcome: 2, reason: 'RabbitMQ ignores the selector' },
+    'proton/dynamic reply address': { outcome: true, reason: 'RabbitMQ requires the capability temporary-queue' },
     'rabbitmq-java/stream: SQL': { outcome: 'AmqpResourceClosedException', reason: 'not supported' },
   },
   start: async (nodes) => {

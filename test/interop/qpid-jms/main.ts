@@ -19,6 +19,10 @@ await runSuite({
     'features/scheduled repeat': { outcome: 'JMSException', reason: 'not supported' },
     'features/wildcards and composites': { outcome: 'JMSException', reason: 'not supported' },
     'features/expiry': { outcome: '[[], [old/1]]', reason: "the client discards ActiveMQ's dead letter as expired" },
+    'features/mode 0 beyond the prefetch': {
+      outcome: '[m5/2, m6/1, m7/1]',
+      reason: 'a transacted session returns its prefetched messages uncounted',
+    },
     'features/deleted temporary queue': {
       outcome: 'InvalidDestinationException',
       reason: 'ActiveMQ gives a general error',
