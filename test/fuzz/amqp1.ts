@@ -56,8 +56,18 @@ function anyValue(random: Random, depth = 0): Value {
   }
 }
 
+/** Up to the limit on depth, with each level in the place of a key. */
+function deepValue(random: Random): Value {
+  let value: Value = '"';
+  for (let depth = random.below(34); depth > 0; depth -= 1) value = { type: 'map', value: [[value, null]] };
+  return value;
+}
+
 function anyFields(random: Random, names: readonly string[]): [string, Value][] {
-  return Array.from({ length: random.below(4) }, () => [pick(random, names), anyValue(random)]);
+  return Array.from({ length: random.below(4) }, () => [
+    pick(random, names),
+    once(random, 20) ? deepValue(random) : anyValue(random),
+  ]);
 }
 
 function anyBody(random: Random): Draft {

@@ -41,9 +41,8 @@ const IS_FREE = defineMethod<Claim, boolean>('openwire-client-id', {
 const RETRY_MS = 200;
 const DONE: Outcome = { kind: 'ok' };
 const OF_NODE = new WeakMap<Rpc, ClientIds>();
-/** A client that has no id makes up a unique one. These are the forms of ActiveMQ's client and of Qpid JMS. */
-export const isGenerated = (clientId: string): boolean =>
-  /^ID:(.+-\d+-\d{13,}-\d+|[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}):\d+$/.test(clientId);
+/** An OpenWire client that has no id makes up a unique one of this form. */
+export const isGenerated = (clientId: string): boolean => /^ID:.+-\d+-\d{13,}-\d+:\d+$/.test(clientId);
 
 const keyOf = ({ principal, clientId }: Claim): string => JSON.stringify([principal, clientId]);
 const refusal = (code: 'client-id' | 'unavailable', message: string): Outcome => ({ kind: 'error', code, message });

@@ -23,6 +23,9 @@ const FILTER = 'x-filter-sql';
 /** A slow topic subscriber loses its oldest messages, as in ActiveMQ's default configuration. It must not stop the publishers. */
 const BACKLOG_LIMITS = { 'x-max-length': 20_000, 'x-max-length-bytes': 8 << 20, 'x-overflow': 'drop-head' };
 
+/** Auto-delete needs a first consumer, and that one may be refused or lost. */
+const NEVER_USED = { 'x-expires': 60_000 };
+
 interface Host {
   readonly security: Pick<Security, 'crypto'>;
   image(): MetadataImage;
@@ -32,6 +35,8 @@ interface SubscriptionOptions {
   readonly selector: string | null;
   /** Waiting messages; 0: the default. */
   readonly backlogMax: number;
+  /** A slow subscriber of a topic gets a backlog on disk, and an error beyond that, instead of losing messages. */
+  readonly isLossless?: boolean;
 }
 
 type QueueName = Promise<RoutingResult<string>>;
@@ -79,6 +84,7 @@ export class ActiveMqQueues {
       name,
       ifMissing: true,
       autoDelete,
+      ...(autoDelete && { arguments: NEVER_USED }),
       configs: {
         ...deadLetters,
         'queue.delivery.limit': '-1',
@@ -188,10 +194,10 @@ export class ActiveMqQueues {
   /** The temporary queue of a subscription that is not durable. That of a temporary topic has only the limit that its client sets. */
   async subscription(
     pattern: string,
-    { selector, backlogMax }: SubscriptionOptions,
+    { selector, backlogMax, isLossless = false }: SubscriptionOptions,
     source = TOPIC_EXCHANGE,
   ): QueueName {
-    const isLossy = source === TOPIC_EXCHANGE;
+    const isLossy = source === TOPIC_EXCHANGE && !isLossless;
     const lengthMax = isLossy ? Math.min(backlogMax, BACKLOG_LIMITS['x-max-length']) : backlogMax;
     const created = await this.#session.declareQueue({
       name: '',

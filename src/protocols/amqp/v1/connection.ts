@@ -52,6 +52,8 @@ const CLOSE_TIMEOUT_MS = millis(3000);
 /** Frames are read long after deliveries have stopped, because a client may need to write before it reads again. */
 const UNSENT_BYTES_MAX = 64 << 20;
 const SOLE_CONNECTION = 'sole-connection-for-container';
+/** Qpid JMS makes up such an id if it has none. Its reconnect must not wait for its earlier connection to time out. */
+const GENERATED_ID = /^ID:[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}:\d+$/;
 const CAPABILITIES = ['ANONYMOUS-RELAY', 'LINK_PAIR_V1_0', 'DELAYED_DELIVERY', 'SHARED-SUBS', SOLE_CONNECTION];
 
 interface Open {
@@ -386,7 +388,8 @@ class Amqp1Connection implements Session<Frame> {
     if (invalid !== null) return this.#fail(invalid);
     this.#output.frameBytesMax = Math.min(maxFrameSize ?? Infinity, FRAME_BYTES_MAX);
     this.#channelMax = Math.min(channelMax ?? Infinity, CHANNEL_MAX);
-    const taken = desiredCapabilities?.includes(SOLE_CONNECTION) === true ? await this.#claim(containerId) : null;
+    const isSole = desiredCapabilities?.includes(SOLE_CONNECTION) === true && !GENERATED_ID.test(containerId);
+    const taken = isSole ? await this.#claim(containerId) : null;
     if (this.#state.name !== 'opening') return;
     if (taken !== null) return this.#fail(taken);
     const routing = this.#server.node.routing.as(connection.login.caller, 'amqp');

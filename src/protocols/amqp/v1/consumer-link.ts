@@ -1,4 +1,5 @@
 /** A link that consumes a queue, a stream or a subscription. The link's credit is the consumer's, and there is no prefetch. */
+import { DURATION_MAX_MS } from '../../../message/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import { endsGroup, EXPIRED, hasExpired, isTopic } from '../../../queue/activemq/index.ts';
 import { DIRECT_REPLY, memoryOf } from '../../../queue/routing/index.ts';
@@ -12,6 +13,7 @@ import { ACK, REJECT, REQUEUE } from '../consuming.ts';
 import { queueAddress } from './addresses.ts';
 import { readSections } from './codec/sections.ts';
 import { caught, Fault, numberOf } from './codec/values.ts';
+import type { Fields } from './codec/values.ts';
 import { faultOf, unsupported } from './faults.ts';
 import { encodeDelivery } from './delivered-message.ts';
 import type { Receiver } from './delivered-message.ts';
@@ -19,10 +21,10 @@ import { readFilters } from './filters.ts';
 import type { Filters } from './filters.ts';
 import type { Ending, Reply } from './link.ts';
 import { OutgoingLink } from './outgoing-link.ts';
-import { findFeed } from './sources.ts';
+import { findFeed, refuseStreamFilters } from './sources.ts';
 import type { Feed } from './sources.ts';
 import type { Payload } from './transfers.ts';
-import { UNSEEN } from './unsettled.ts';
+import { UNSEEN, verdictOf } from './unsettled.ts';
 import type { Holder } from './unsettled.ts';
 
 const FILTERED: Settlement = { kind: 'ack', mayLinger: true, filtered: true };
@@ -35,6 +37,26 @@ const FLUSH_BYTES = 256 << 10;
 interface Open extends Holder, Receiver {
   readonly filters: Filters;
   readonly options: Partial<ConsumeOptions>;
+}
+
+type LinkOptions = Pick<ConsumeOptions, 'priority' | 'lockMs'>;
+
+const LINK_PROPERTIES = [
+  ['rabbitmq:priority', 'priority', -PRIORITY_MAX, PRIORITY_MAX],
+  ['rabbitmq:consumer-timeout', 'lockMs', 1, DURATION_MAX_MS],
+] as const;
+
+function linkOptions(properties: Fields | null): LinkOptions | Fault {
+  let options: LinkOptions = {};
+  for (const [name, option, least, most] of LINK_PROPERTIES) {
+    const given = properties?.get(name) ?? null;
+    if (given === null) continue;
+    const value = numberOf(given) ?? NaN;
+    if (!(Number.isInteger(value) && value >= least && value <= most))
+      return new Fault('invalid-field', `${name} must be an integer from ${least} to ${most}`);
+    options = { ...options, [option]: value };
+  }
+  return options;
 }
 
 export class ConsumerLink extends OutgoingLink<Delivery> {
@@ -80,10 +102,13 @@ export class ConsumerLink extends OutgoingLink<Delivery> {
       context.clock.wallNow(),
     );
     if (filters instanceof Fault) return filters;
+    // Before anything is created or replaced.
+    const own = linkOptions(attach.properties);
+    if (own instanceof Fault) return own;
     const feed = await findFeed(context, attach, filters);
     if (feed instanceof Fault) return feed;
     this.#feed = feed;
-    const fault = await this.#consume(feed, filters);
+    const fault = await this.#consume(feed, filters, own);
     if (fault !== null) return fault;
     const { noLocal, node, connection, containerId } = context;
     if (filters.noLocal) noLocal.onSubscribed(node.security.crypto, connection.login.caller.principal, containerId);
@@ -133,42 +158,41 @@ export class ConsumerLink extends OutgoingLink<Delivery> {
   protected async release(ending: Ending): Promise<Fault | null> {
     const unsent = this.stopSending();
     this.#chargeWaiting();
+    const wasRefused = this.#open === null;
     if (this.#open !== null) await this.#close(this.#open, unsent, ending);
     await this.#replySession?.close();
     const feed = this.#feed;
-    if (feed === null || !(feed.endsWith === 'link' || (feed.endsWith === 'close' && ending === 'closed'))) return null;
-    const deleted = await this.context.session.deleteQueue(feed.queue, { ifUnused: feed.endsWith === 'close' });
+    if (feed === null) return null;
+    const endsSubscription = wasRefused ? feed.isNew === true : feed.endsWith === 'close' && ending === 'closed';
+    if (feed.endsWith !== 'link' && !endsSubscription) return null;
+    const deleted = await this.context.session.deleteQueue(feed.queue, { ifUnused: endsSubscription });
     if (deleted.kind === 'ok') return null;
     return deleted.code === 'conflict' ? new Fault('resource-locked', deleted.message) : faultOf(deleted);
   }
 
-  #optionsOf({ queue, options }: Feed, { stream, selector, properties }: Filters): Partial<ConsumeOptions> | Fault {
+  #optionsOf(
+    { queue, options, destination }: Feed,
+    filters: Filters,
+    own: LinkOptions,
+  ): Partial<ConsumeOptions> | Fault {
     const { session, reportIgnored } = this.context;
     const { isStream, isTemporary } = session.traitsOf(queue);
-    const priority = numberOf(this.attach.properties?.get('rabbitmq:priority'));
-    const lockMs = numberOf(this.attach.properties?.get('rabbitmq:consumer-timeout'));
     const ignore = (option: string, effect: string): void =>
       reportIgnored(option, `a consumer of queue '${queue}'`, effect);
-    if (lockMs !== null && (isStream || isTemporary))
+    if (own.lockMs !== undefined && (isStream || isTemporary))
       ignore('rabbitmq:consumer-timeout', 'its deliveries never time out');
-    if (isStream && priority !== null) ignore('rabbitmq:priority', 'every consumer of a stream gets every message');
-    if (isStream && selector !== null) return unsupported('a selector on a stream');
-    if (isStream || stream !== null) return { stream: stream ?? { start: 'next', filter: null } };
-    if (properties.length > 0) return unsupported('a property filter on a queue that is not a stream');
-    if (priority !== null && !(Number.isInteger(priority) && Math.abs(priority) <= PRIORITY_MAX))
-      return new Fault('invalid-field', 'rabbitmq:priority must be an int');
-    return {
-      singleActive: 'eager',
-      ...options,
-      ...(priority !== null && { priority }),
-      ...(lockMs !== null && { lockMs }),
-    };
+    if (filters.noLocal && (destination === null || !isTopic(destination)))
+      ignore('no-local', 'the consumer also gets what its own connection publishes');
+    if (!isStream) return refuseStreamFilters(filters) ?? { singleActive: 'eager', ...options, ...own };
+    if (own.priority !== undefined) ignore('rabbitmq:priority', 'every consumer of a stream gets every message');
+    if (filters.selector !== null) return unsupported('a selector on a stream');
+    return { stream: filters.stream ?? { start: 'next', filter: null } };
   }
 
-  async #consume(feed: Feed, filters: Filters): Promise<Fault | null> {
+  async #consume(feed: Feed, filters: Filters, own: LinkOptions): Promise<Fault | null> {
     const { context, attach } = this;
     const { queue, destination } = feed;
-    const options = this.#optionsOf(feed, filters);
+    const options = this.#optionsOf(feed, filters, own);
     if (options instanceof Fault) return options;
     if (queue === DIRECT_REPLY) this.#replySession = context.owner.session();
     const started = await (this.#replySession ?? context.session).consume(queue, {
@@ -179,10 +203,11 @@ export class ConsumerLink extends OutgoingLink<Delivery> {
       onEnd: (error) => this.#onEnd(error),
     });
     if (started.kind === 'error') return faultOf(started);
+    const defaultOutcome = attach.source?.kind === 'source' ? attach.source.defaultOutcome : null;
     this.#open = {
       consumer: started.value,
       queue,
-      defaultOutcome: attach.source?.kind === 'source' ? attach.source.defaultOutcome : null,
+      defaultVerdict: defaultOutcome && verdictOf(defaultOutcome, context.clock),
       release: context.isJms ? UNSEEN : REQUEUE,
       enlisted: 0,
       isOpen: true,

@@ -1,6 +1,6 @@
 /** A link that declares and discharges transactions (part 4 of the specification). Those that are open end with it. */
 import { readComposite } from './codec/composites.ts';
-import type { Draft } from './codec/composites.ts';
+import type { AnyComposite, Draft } from './codec/composites.ts';
 import { bodyValue, readSections } from './codec/sections.ts';
 import { caught, Fault } from './codec/values.ts';
 import { unsupported } from './faults.ts';
@@ -12,6 +12,11 @@ import { ACCEPTED } from './outcomes.ts';
 /** Also the most discharges that run at once. */
 const CREDIT = 64;
 const CAPABILITIES = ['amqp:local-transactions', 'amqp:multi-txns-per-ssn'];
+
+/** Outside the link, so that no closure of a running discharge keeps the message. */
+function commandOf(bytes: Buffer): AnyComposite | Fault {
+  return caught(() => readComposite(bodyValue(bytes, readSections(bytes))));
+}
 
 export class CoordinatorLink extends IncomingLink {
   protected open(): Reply | Fault {
@@ -28,7 +33,7 @@ export class CoordinatorLink extends IncomingLink {
   protected onMessage({ deliveryId, isSettled, bytes }: Incoming): void {
     if (isSettled) return this.fail(new Fault('illegal-state', 'a message to the coordinator must not be settled'));
     const { transactions } = this;
-    const command = caught(() => readComposite(bodyValue(bytes, readSections(bytes))));
+    const command = commandOf(bytes);
     if (command instanceof Fault) return this.#reply(deliveryId, command);
     if (command.kind === 'declare') {
       const txnId = command.globalId === null ? transactions.declare(this.context, this) : unsupported('XA');

@@ -5,8 +5,8 @@ import type { Arguments, ArgumentValue } from '../../../queue/routing/index.ts';
 import { VOID } from '../codec/field-table.ts';
 import type { Field, Table } from '../codec/field-table.ts';
 import { headerValueOf } from '../header-values.ts';
-import { mapOf, textOf } from './codec/values.ts';
-import type { Fields, Value } from './codec/values.ts';
+import { mapOf } from './codec/values.ts';
+import type { Entry, Fields, Value } from './codec/values.ts';
 
 const LETTERS = { byte: 'b', ubyte: 'B', short: 's', ushort: 'u', int: 'I', uint: 'i' } as const;
 const TYPES = { b: 'byte', B: 'ubyte', s: 'short', u: 'ushort', I: 'int', i: 'uint' } as const;
@@ -15,6 +15,16 @@ const textField = (text: string): Field => ({ type: 'S', value: keptCopy(text) }
 
 export const uuidText = (bytes: Buffer): string =>
   bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+
+/** Entries with a compound key are left out. As JSON inside JSON, such a key would double in size at each level. */
+function tableOfEntries(entries: readonly Entry[]): Table {
+  const table = new Map<string, Field>();
+  for (const [key, item] of entries) {
+    const field = fieldOf(key);
+    if (field.type !== 'A' && field.type !== 'F') table.set(headerValueOf(field)?.toString() ?? '', fieldOf(item));
+  }
+  return table;
+}
 
 /** It shares no memory with the value. */
 export function fieldOf(value: Value): Field {
@@ -51,10 +61,8 @@ export function fieldOf(value: Value): Field {
     case 'list':
     case 'array':
       return { type: 'A', value: value.value.map(fieldOf) };
-    case 'map': {
-      const nameOf = (key: Value): string => textOf(key) ?? headerValueOf(fieldOf(key))?.toString() ?? '';
-      return { type: 'F', value: new Map(value.value.map(([key, item]) => [nameOf(key), fieldOf(item)])) };
-    }
+    case 'map':
+      return { type: 'F', value: tableOfEntries(value.value) };
     case 'described':
       return fieldOf(value.value);
   }

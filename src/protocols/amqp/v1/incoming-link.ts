@@ -1,16 +1,21 @@
 /** A link on which the client sends: its credit, and the joining of transfers into messages. */
-import type { AnyComposite, Composite } from './codec/composites.ts';
+import { keptCopy } from '../../../../storage/batch/index.ts';
+import type { Composite } from './codec/composites.ts';
 import { ReceiverSettleMode } from './codec/spec.ts';
 import { Fault } from './codec/values.ts';
 import { noMemory, unsupported } from './faults.ts';
 import { Link } from './link.ts';
 import type { Ending } from './link.ts';
 import { PartialMessage } from './partial-message.ts';
+import { TXN_ID_BYTES_MAX, txnIdOf } from './transactions.ts';
+
+const LINK_ENDED = new Fault('illegal-state', 'the link of one of its messages was not attached');
 
 export interface Incoming {
   readonly deliveryId: number;
   readonly isSettled: boolean;
-  readonly state: AnyComposite | null;
+  /** Null outside a transaction. */
+  readonly txnId: Buffer | null;
   /** May be a view of a network chunk. */
   readonly bytes: Buffer;
 }
@@ -51,11 +56,12 @@ export abstract class IncomingLink extends Link {
   }
 
   onTransfer(transfer: Composite<'transfer'>, payload: Buffer): void {
-    if (this.state !== 'attached') return this.#discard(transfer);
-    const fault = this.#receive(transfer, payload);
+    const fault = this.state === 'attached' ? this.#receive(transfer, payload) : LINK_ENDED;
     if (fault === null) return;
-    this.#discard(transfer, fault);
-    this.fail(fault);
+    this.transactions.fail(txnIdOf(transfer.state), fault);
+    this.#dropPartial(fault);
+    if (fault !== LINK_ENDED) this.fail(fault);
+    this.onDiscarded(transfer);
   }
 
   whenIdle(): Promise<void> {
@@ -88,61 +94,71 @@ export abstract class IncomingLink extends Link {
 
   /** The client gets the outcomes of its messages before the detach. */
   protected async release(_ending: Ending): Promise<Fault | null> {
-    if (this.#partial !== null) this.#failTransaction(this.#partial.first);
-    this.#dropPartial();
+    this.#dropPartial(LINK_ENDED);
     await this.whenIdle();
     return null;
   }
 
-  #discard(transfer: Composite<'transfer'>, cause?: Fault): void {
-    this.#failTransaction(transfer, cause);
-    this.onDiscarded(transfer);
-  }
-
-  /** A client waits only for the discharge, which must not commit without a send that was lost with its link. */
-  #failTransaction({ state }: Composite<'transfer'>, cause?: Fault): void {
-    if (state?.kind !== 'transactional-state') return;
-    const transaction = this.transactions.find(state.txnId);
-    if (!(transaction instanceof Fault))
-      transaction.fail(cause ?? new Fault('illegal-state', 'the link of one of its sends has ended'));
-  }
-
-  #dropPartial(): void {
-    this.#partial?.free();
+  /** @param fault null if it is complete, or the client has aborted it */
+  #dropPartial(fault: Fault | null): void {
+    const partial = this.#partial;
+    if (partial === null) return;
     this.#partial = null;
+    partial.free();
+    this.transactions.countUnfinished(partial.txnId, -1);
+    if (fault !== null) this.transactions.fail(partial.txnId, fault);
+  }
+
+  #refuseTransfer(transfer: Composite<'transfer'>, bytes: number): Fault | null {
+    const [partial, { bodyBytesMax }] = [this.#partial, this.context];
+    if ((partial?.bytes ?? 0) + bytes > bodyBytesMax)
+      return new Fault('link:message-size-exceeded', `the message exceeds amqp.max.message.bytes (${bodyBytesMax})`);
+    if (partial === null)
+      return this.credit === 0
+        ? new Fault('link:transfer-limit-exceeded', 'a transfer exceeds the link credit')
+        : refuseFirst(transfer);
+    if ((transfer.deliveryId ?? partial.deliveryId) !== partial.deliveryId)
+      return new Fault(
+        'invalid-field',
+        `delivery ${transfer.deliveryId} starts before ${partial.deliveryId} is complete`,
+      );
+    const txnId = txnIdOf(transfer.state);
+    return txnId !== null && partial.txnId?.equals(txnId) === false
+      ? new Fault('invalid-field', 'the transfers of a message name different transactions')
+      : null;
+  }
+
+  /** False: there is no memory for it. */
+  #addPart(transfer: Composite<'transfer'>, payload: Buffer): boolean {
+    const partial = (this.#partial ??= new PartialMessage(this.context.unfinished, transfer.deliveryId ?? 0));
+    const txnId = txnIdOf(transfer.state);
+    partial.isSettled ||= transfer.settled === true;
+    if (partial.txnId === null && txnId !== null) {
+      partial.txnId = keptCopy(txnId.subarray(0, TXN_ID_BYTES_MAX));
+      this.transactions.countUnfinished(partial.txnId, 1);
+    }
+    return partial.add(payload);
   }
 
   #receive(transfer: Composite<'transfer'>, payload: Buffer): Fault | null {
-    const { bodyBytesMax, unfinished } = this.context;
-    let partial = this.#partial;
-    const first = partial?.first ?? transfer;
-    if (partial === null) {
-      if (this.credit === 0) return new Fault('link:transfer-limit-exceeded', 'a transfer exceeds the link credit');
-      const refusal = refuseFirst(transfer);
-      if (refusal !== null) return refusal;
-    } else if ((transfer.deliveryId ?? first.deliveryId) !== first.deliveryId)
-      return new Fault(
-        'invalid-field',
-        `delivery ${transfer.deliveryId} starts before ${first.deliveryId} is complete`,
-      );
-    const size = (partial?.bytes ?? 0) + payload.length;
-    if (size > bodyBytesMax)
-      return new Fault('link:message-size-exceeded', `the message exceeds amqp.max.message.bytes (${bodyBytesMax})`);
-    const isSettled = transfer.settled === true || partial?.isSettled === true;
+    const refusal = this.#refuseTransfer(transfer, payload.length);
+    if (refusal !== null) return refusal;
     const isAborted = transfer.aborted === true;
-    if (!isAborted && (partial !== null || transfer.more === true)) {
-      partial = this.#partial ??= new PartialMessage(unfinished, transfer);
-      partial.isSettled = isSettled;
-      if (!partial.add(payload)) return noMemory('the unfinished messages of several links');
+    if (!isAborted && (this.#partial !== null || transfer.more === true)) {
+      if (!this.#addPart(transfer, payload)) return noMemory('the unfinished messages of several links');
       if (transfer.more === true) return null;
     }
-    this.#dropPartial();
+    const partial = this.#partial;
+    this.#dropPartial(null);
     this.credit -= 1;
     this.#deliveryCount = (this.#deliveryCount + 1) >>> 0;
-    if (!isAborted) {
-      const bytes = partial === null ? payload : partial.join();
-      this.onMessage({ deliveryId: first.deliveryId ?? 0, isSettled, state: transfer.state ?? first.state, bytes });
-    }
+    if (!isAborted)
+      this.onMessage({
+        deliveryId: partial?.deliveryId ?? transfer.deliveryId ?? 0,
+        isSettled: partial?.isSettled ?? transfer.settled === true,
+        txnId: partial?.txnId ?? txnIdOf(transfer.state),
+        bytes: partial?.join() ?? payload,
+      });
     if (this.state === 'attached') this.renewCredit();
     return null;
   }

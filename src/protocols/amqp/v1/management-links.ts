@@ -2,11 +2,12 @@
 import { keptCopy } from '../../../../storage/batch/index.ts';
 import { writeComposite } from './codec/composites.ts';
 import { Encoder } from './codec/encoder.ts';
+import { VALUE_BYTES } from './codec/frames.ts';
 import { bodyValue, readSections } from './codec/sections.ts';
 import { Section } from './codec/spec.ts';
-import { caught, Code, Fault, mapOf } from './codec/values.ts';
+import { caught, Code, Fault, mapOf, typedOf } from './codec/values.ts';
 import type { Value } from './codec/values.ts';
-import { noMemory } from './faults.ts';
+import { noMemory, unsupported } from './faults.ts';
 import { IncomingLink } from './incoming-link.ts';
 import type { Incoming } from './incoming-link.ts';
 import type { LinkSetup, Reply } from './link.ts';
@@ -29,20 +30,18 @@ interface Answer {
   readonly onDone: () => void;
 }
 
-function readRequest(given: Buffer): Request & { readonly id: Value } {
+function readRequest(given: Buffer): Request & { readonly id: Value; readonly memory: number } {
   const bytes = given.subarray(0, NULL_BODY.length).equals(NULL_BODY) ? given.subarray(NULL_BODY.length) : given;
   const sections = readSections(bytes);
   const { subject, to, messageId = null } = sections.properties ?? {};
   if (subject == null || to == null) throw new Fault('invalid-field', "a management request needs 'subject' and 'to'");
-  const hasBody = sections.form !== 'none' && sections.form !== 'data';
-  const data = sections.form === 'data' && sections.contentEnd > sections.contentStart;
   const content = bytes.subarray(sections.contentStart, sections.contentEnd);
-  const body = hasBody
-    ? bodyValue(bytes, sections).value()
-    : data
-      ? ({ type: 'binary', value: content } as const)
-      : null;
-  return { id: messageId, method: subject, path: to, body };
+  const decoder = sections.form === 'none' || sections.form === 'data' ? null : bodyValue(bytes, sections);
+  const data: Value = content.length === 0 ? null : { type: 'binary', value: content };
+  const body = decoder === null ? data : decoder.value();
+  // Only a simple id is echoed.
+  const id = Array.isArray(typedOf(messageId)?.value) || typedOf(messageId)?.type === 'described' ? null : messageId;
+  return { id, method: subject, path: to, body, memory: 2 * VALUE_BYTES * (decoder?.values ?? 0) };
 }
 
 function encodeResponse(correlationId: Value, { status, body }: Response): Buffer {
@@ -109,8 +108,9 @@ export class RequestLink extends IncomingLink {
       this.grant(CREDIT - this.#unanswered);
   }
 
-  protected onMessage({ deliveryId, isSettled, bytes }: Incoming): void {
+  protected onMessage({ deliveryId, isSettled, txnId, bytes }: Incoming): void {
     const { outcomes, memory } = this.context;
+    if (txnId !== null) return this.context.failSession(unsupported('a management request in a transaction'));
     if (bytes.length > REQUEST_BYTES_MAX)
       return this.fail(
         new Fault('link:message-size-exceeded', `a management request has at most ${REQUEST_BYTES_MAX} bytes`),
@@ -132,7 +132,10 @@ export class RequestLink extends IncomingLink {
   async #run(bytes: Buffer): Promise<void> {
     const request = caught(() => readRequest(bytes));
     if (request instanceof Fault) return this.fail(request);
+    const { memory } = this.context;
+    if (!memory.add(request.memory)) return this.fail(noMemory('a management request'));
     const response = await manage(this.context, request);
+    memory.remove(request.memory);
     // RabbitMQ's clients recognize a denial by the end of the session.
     if (response instanceof Fault) return this.context.failSession(response);
     const onDone = (): void => {

@@ -127,16 +127,19 @@ const bind: Handler = async ({ session }, _name, body) => {
   const fields = readBody(body, { ...ends, binding_key: '', arguments: {} });
   if (typeof fields === 'string') return badRequest(fields);
   const { source, destination_queue: queue, destination_exchange: exchange, binding_key: routingKey } = fields;
+  if (queue !== '' && exchange !== '')
+    return badRequest("set only one of 'destination_queue' and 'destination_exchange'");
   const destination = queue || exchange;
   const destinationType = queue === '' ? 'exchange' : 'queue';
   const bound = await session.bind({ source, destinationType, destination, routingKey, arguments: fields.arguments });
   return done(bound, source === '' || destination === '' ? { denied: 403 } : {});
 };
 
-/** Reads `src`, `dstq` or `dste`, and `key`. Null if one is missing. */
+/** Reads `src`, `dstq` or `dste`, and `key`. Null if one is missing, or it has both destinations. */
 function bindingOf(parameters: ReadonlyMap<string, string>): Binding | null {
   const [source, queue, routingKey] = ['src', 'dstq', 'key'].map((name) => parameters.get(name));
   const destination = queue ?? parameters.get('dste');
+  if (queue !== undefined && parameters.has('dste')) return null;
   if (source === undefined || destination === undefined || routingKey === undefined) return null;
   return {
     source,

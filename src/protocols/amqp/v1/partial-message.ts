@@ -1,7 +1,6 @@
 /** Messages that arrive in several transfers. Those of different links may interleave. */
 import { keptCopy } from '../../../../storage/batch/index.ts';
 import type { ClientConnection } from '../../../server/index.ts';
-import type { Composite } from './codec/composites.ts';
 
 const PART_BYTES = 128;
 
@@ -32,16 +31,18 @@ export class UnfinishedBytes {
 }
 
 export class PartialMessage {
-  readonly first: Composite<'transfer'>;
+  readonly deliveryId: number;
+  /** A copy. Nothing else of its transfers is kept, because only the payload is charged. */
+  txnId: Buffer | null = null;
   isSettled = false;
   bytes = 0;
   readonly #unfinished: UnfinishedBytes;
   readonly #parts: Buffer[] = [];
   #charged = 0;
 
-  constructor(unfinished: UnfinishedBytes, first: Composite<'transfer'>) {
+  constructor(unfinished: UnfinishedBytes, deliveryId: number) {
     this.#unfinished = unfinished;
-    this.first = first;
+    this.deliveryId = deliveryId;
   }
 
   /** False: there is no memory for it. */

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { keptCopy } from '../../../../storage/batch/index.ts';
 import { hasWildcard, isTopic } from '../../../queue/activemq/index.ts';
+import { memoryOf } from '../../../queue/routing/index.ts';
 import type { RoutedMessage, RoutingError, RoutingResult } from '../../../queue/routing/index.ts';
 import type { Unconfirmed } from '../../../queue/service/index.ts';
 import { hasFailed } from '../../../server/index.ts';
@@ -25,6 +26,8 @@ import type { Mapped } from './to-record.ts';
 
 /** Renewed when half is used. */
 const CREDIT = 1024;
+/** The link's own charge covers the message that it remembers. A few bytes can stand for large headers. */
+const REMEMBERED_BYTES_MAX = 4 << 10;
 
 /** What follows from the bytes in front of a message's content. */
 interface Prepared {
@@ -86,11 +89,10 @@ export class PublisherLink extends IncomingLink {
     });
   }
 
-  protected onMessage({ deliveryId, isSettled, state, bytes }: Incoming): void {
+  protected onMessage({ deliveryId, isSettled, txnId, bytes }: Incoming): void {
     const { session, queues, connection, pause } = this.context;
     const prepared = this.#prepare(bytes);
-    const isTransacted = state?.kind === 'transactional-state';
-    if (isTransacted) return this.#enlist(state.txnId, isSettled ? null : deliveryId, prepared, bytes);
+    if (txnId !== null) return this.#enlist(txnId, isSettled ? null : deliveryId, prepared, bytes);
     if (prepared instanceof Fault) return this.#refuse(isSettled ? null : deliveryId, prepared);
     const { address } = prepared;
     const message = this.#messageOf(prepared, bytes, isSettled ? this.#unconfirmed : undefined);
@@ -180,15 +182,24 @@ export class PublisherLink extends IncomingLink {
     const { form, contentStart, contentEnd, properties } = sections;
     const prepared = { address, mapped, form, contentStart, contentEnd };
     const mayRepeat = mapped.isTimeless && form !== 'encoded' && properties?.messageId == null;
-    if (mayRepeat && contentEnd === bytes.length && contentStart <= MEMO_BYTES_MAX)
+    const isSmall =
+      mayRepeat && contentStart <= MEMO_BYTES_MAX && memoryOf({ ...mapped, value: null }) <= REMEMBERED_BYTES_MAX;
+    if (isSmall && contentEnd === bytes.length)
       this.#last = { front: keptCopy(bytes.subarray(0, contentStart)), prepared };
     return prepared;
   }
 
-  #reportIgnored(sections: Sections, { destination }: Address): void {
+  #reportIgnored(sections: Sections, { exchange, destination }: Address): void {
     const { queues, reportIgnored } = this.context;
-    const isGrouped =
-      Boolean(sections.properties?.groupId) && annotationOf(sections, JMS_ANNOTATIONS.type) !== undefined;
+    const { header, properties } = sections;
+    const isJms = annotationOf(sections, JMS_ANNOTATIONS.type) !== undefined;
+    const isGrouped = isJms && Boolean(properties?.groupId);
+    if (destination === null && !isJms && (properties?.absoluteExpiryTime ?? 0) > 0 && header?.ttl == null)
+      reportIgnored(
+        'absolute-expiry-time',
+        `exchange '${exchange}'`,
+        'as in RabbitMQ, only ttl makes the message expire',
+      );
     if (isGrouped && destination?.kind === 'queue' && queues.ignoresGroups(destination.name))
       reportIgnored(
         'JMSXGroupID',

@@ -21,14 +21,14 @@ import { OutgoingLink } from './outgoing-link.ts';
 import { PublisherLink } from './publisher-link.ts';
 import { Transactions } from './transactions.ts';
 import { Transfers } from './transfers.ts';
-import { changesMessage, isOutcome, receiptOf, settlementOf, Unsettled } from './unsettled.ts';
+import { changesMessage, isOutcome, receiptOf, settlementOf, Unsettled, verdictOf } from './unsettled.ts';
 import type { Held } from './unsettled.ts';
 
 const HANDLE_MAX = 9999;
 /** In frames. Link credit and the server's pause limit a sender, so this only has to stay open. */
 const INCOMING_WINDOW = 65_536;
 const OUTGOING_WINDOW = 2 ** 31 - 1;
-const LINK_BYTES = 2 << 10;
+const LINK_BYTES = 6 << 10;
 /** A compiled selector takes many times the memory of its text. */
 const FILTER_FACTOR = 16;
 
@@ -104,7 +104,7 @@ export class AmqpSession {
   }
 
   receive({ body, payload, memory }: Frame): void {
-    if (this.state !== 'open') return this.#discard(body, payload);
+    if (this.state !== 'open') return this.#discard(body);
     this.#wasOverdrawn ||= this.#context.memory.isOverdrawn;
     if (body.kind === 'transfer') this.#onTransfer(body, payload);
     else if (body.kind === 'disposition') this.#onDisposition(body);
@@ -149,6 +149,9 @@ export class AmqpSession {
     );
     session.reportClose(CLOSED_BY_CLIENT);
     await session.close();
+    // The session itself stays until the client has ended it too.
+    this.#links.clear();
+    this.#own.clear();
     memory.clear();
     outcomes.flush();
     const error = fault ?? failures.find((each) => each !== null) ?? null;
@@ -161,9 +164,9 @@ export class AmqpSession {
   }
 
   /** The session has failed, and the client does not know yet. */
-  #discard(body: AnyComposite, payload: Buffer): void {
-    const link = body.kind === 'transfer' ? this.#links.get(body.handle) : undefined;
-    if (body.kind === 'transfer' && link instanceof IncomingLink) link.onTransfer(body, payload);
+  #discard(body: AnyComposite): void {
+    if (body.kind === 'transfer' && body.settled === true && body.more !== true)
+      this.#context.unconfirmed.countFailure({ message: 'its session has failed' });
   }
 
   /** Deliveries stop while the session's memory is overdrawn. */
@@ -198,7 +201,7 @@ export class AmqpSession {
     this.#windowLeft -= 1;
     const link = this.#linkOf(transfer.handle);
     if (link instanceof IncomingLink) link.onTransfer(transfer, payload);
-    else void link?.end('failed', new Fault('illegal-state', 'a receiver cannot send a transfer'));
+    else if (link !== undefined) void this.end(new Fault('illegal-state', 'a receiver cannot send a transfer'));
     if (this.#windowLeft <= INCOMING_WINDOW / 2) this.#sendFlow({});
   }
 
@@ -222,14 +225,17 @@ export class AmqpSession {
     const outcome = given !== null && isOutcome(given) ? given : null;
     if (outcome === null && settled !== true) return;
     const taken = unsettled.take(first, last ?? first);
+    if (transaction !== null && unsettled.lacksReturned(first, last ?? first, taken))
+      transaction.fail(new Fault('illegal-state', 'a message that it has settled was returned when its link ended'));
     if (taken.length === 0) return;
     connection.noteConsuming();
     this.#reportAnnotations(outcome, taken);
     if (transaction !== null && outcome !== null) return transaction.addOutcomes(taken, outcome, settled === true);
-    for (const held of taken)
-      void held.holder.consumer.settle(receiptOf(held, outcome), settlementOf(held, outcome, clock));
+    const verdict = outcome && verdictOf(outcome, clock);
+    for (const held of taken) void held.holder.consumer.settle(receiptOf(held, verdict), settlementOf(held, verdict));
     unsettled.free(taken.length);
-    if (settled !== true) send({ kind: 'disposition', isReceiver: false, first, last, settled: true, state: outcome });
+    if (settled !== true)
+      send({ kind: 'disposition', isReceiver: false, first, last, settled: true, state: verdict?.state });
   }
 
   #reportAnnotations(outcome: AnyComposite | null, [held]: readonly Held[]): void {

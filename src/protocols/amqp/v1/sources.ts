@@ -20,6 +20,8 @@ export interface Feed {
   readonly options: Partial<ConsumeOptions>;
   /** `link`: the queue ends with the link. `close`: it ends if the client closes the link instead of detaching it. */
   readonly endsWith: 'link' | 'close' | 'nothing';
+  /** A named subscription that this link has created. It must not outlast a refusal. */
+  readonly isNew?: boolean;
   /** For the reply. */
   readonly source: DraftOf<'source'>;
 }
@@ -59,32 +61,47 @@ function existingSubscription(context: SessionContext, { name, desiredCapabiliti
   return { queue, destination, options, endsWith: 'close', source };
 }
 
+export function refuseStreamFilters({ stream, properties }: Filters): Fault | null {
+  return stream !== null || properties.length > 0 ? unsupported('a filter for streams on any other source') : null;
+}
+
+/** A subscription ends with its link unless it is durable, and then it never expires. */
+function refuseExpiry({ durable, expiryPolicy, timeout }: Composite<'source'>): Fault | null {
+  if ((timeout ?? 0) > 0) return unsupported('a timeout on a subscription');
+  return !durable && (expiryPolicy === 'never' || expiryPolicy === 'connection-close')
+    ? unsupported(`the expiry policy ${expiryPolicy} on a subscription that is not durable`)
+    : null;
+}
+
 async function ofDestination(
   context: SessionContext,
   { name }: Attach,
   source: Composite<'source'>,
   destination: Destination,
-  { selector }: Filters,
+  filters: Filters,
 ): Promise<Feed | Fault> {
   if (isQueueWildcard(destination)) return unsupported(`receiving from the queue wildcard ${quoted(destination.name)}`);
+  const { selector } = filters;
   const has = (capability: string): boolean => source.capabilities?.includes(capability) === true;
   const [isDurable, isShared] = [(source.durable ?? 0) > 0, has('shared')];
   const isNamed = isTopic(destination) && (isDurable || isShared);
   if (isNamed && destination.kind === 'temp-topic') return unsupported('a named subscription to a temporary topic');
+  const isStream = destination.kind === 'queue' && context.session.traitsOf(destination.name).isStream;
+  const refusal =
+    (isStream ? null : refuseStreamFilters(filters)) ?? (isTopic(destination) ? refuseExpiry(source) : null);
+  if (refusal !== null) return refusal;
   const filter = compileSqlFilter(selector ?? '', isNamed ? FILTER_LIMITS.bytes : FILTER_LIMITS.selectorBytes);
   if (filter.kind === 'invalid') return new Fault('invalid-field', `invalid selector: ${filter.reason}`);
+  const named = subscriptionQueue(context, name, has('global'), isDurable);
+  const isNew = isNamed && context.queues.patternOf(named) === null;
   const found = await (isNamed
-    ? context.queues.durable(
-        subscriptionQueue(context, name, has('global'), isDurable),
-        destination.name,
-        selector,
-        !isDurable,
-      )
-    : context.queues.queueOf(destination, { selector, backlogMax: 0 }));
+    ? context.queues.durable(named, destination.name, selector, !isDurable)
+    : context.queues.queueOf(destination, { selector, backlogMax: 0, isLossless: true }));
   if (found.kind === 'error') return faultOf(found);
   const options = { ...consumeOptions(destination, found.value, selector), exclusive: isNamed && !isShared };
   const endsWith = isNamed ? (isDurable ? 'close' : 'nothing') : isTopic(destination) ? 'link' : 'nothing';
-  return { queue: found.value, destination, options, endsWith, source };
+  const expiryPolicy = isTopic(destination) ? (isDurable ? 'never' : 'link-detach') : source.expiryPolicy;
+  return { queue: found.value, destination, options, endsWith, isNew, source: { ...source, expiryPolicy } };
 }
 
 function ofQueue({ session }: SessionContext, queue: string, source: DraftOf<'source'>, filters: Filters): Feed {

@@ -16,11 +16,15 @@ import type { AnyComposite } from './codec/composites.ts';
 import { Fault } from './codec/values.ts';
 import type { SessionContext } from './context.ts';
 import { faultOf, noMemory } from './faults.ts';
-import { receiptOf, settlementOf } from './unsettled.ts';
-import type { Held } from './unsettled.ts';
+import { ERROR_CHARACTERS_MAX, receiptOf, settlementOf, verdictOf } from './unsettled.ts';
+import type { Held, Verdict } from './unsettled.ts';
 
 const TRANSACTIONS_MAX = 1000;
 const TRANSACTION_BYTES = 512;
+export const TXN_ID_BYTES_MAX = 32;
+
+export const txnIdOf = (state: AnyComposite | null): Buffer | null =>
+  state?.kind === 'transactional-state' ? state.txnId : null;
 
 interface Send extends RoutedMessage {
   readonly mustRoute: boolean;
@@ -30,7 +34,7 @@ interface Send extends RoutedMessage {
 
 interface Enlisted {
   readonly held: Held;
-  readonly outcome: AnyComposite;
+  readonly verdict: Verdict;
   /** Otherwise the client keeps the delivery after a rollback. */
   readonly isSettled: boolean;
 }
@@ -41,6 +45,8 @@ const rolledBack = (message: string): Fault =>
 export class Transaction {
   readonly sends: Send[] = [];
   readonly enlisted: Enlisted[] = [];
+  /** Its messages whose last transfer has not arrived. */
+  unfinished = 0;
   readonly #context: SessionContext;
   #failure: Fault | null = null;
   #bytes = 0;
@@ -66,7 +72,7 @@ export class Transaction {
       // The body is a view, which would keep its whole network chunk.
       value: message.value && keptCopy(message.value),
       // The client has been told `accepted`, and a commit has no way to say `released`.
-      mustRoute: exchange === '' && destination?.kind !== 'temp-queue',
+      mustRoute: destination === null || destination.kind === 'queue',
       destination: destination ?? { kind: 'address', name: routingKey },
     });
     return null;
@@ -74,22 +80,26 @@ export class Transaction {
 
   /** It takes them even if it has failed, so that the rollback returns them. */
   addOutcomes(taken: readonly Held[], outcome: AnyComposite, isSettled: boolean): void {
+    const given = verdictOf(outcome, this.#context.clock);
+    const verdict =
+      given.report === null || this.#charge(4 * ERROR_CHARACTERS_MAX) ? given : { ...given, report: null };
     for (const held of taken) {
       this.#charge(0);
       held.holder.enlisted += 1;
-      this.enlisted.push({ held, outcome, isSettled });
+      this.enlisted.push({ held, verdict, isSettled });
     }
   }
 
   /** Resolves to the reason if it was rolled back. */
   async commit(): Promise<Fault | null> {
-    const { queues, connection, failConnection, send, clock } = this.#context;
+    const { queues, connection, failConnection, send } = this.#context;
+    if (this.unfinished > 0) this.fail(new Fault('illegal-state', 'one of its messages is not complete'));
     if (this.#failure !== null) return this.rollback().then(() => rolledBack(this.#failure?.message ?? ''));
-    const settlements = this.enlisted.map(({ held, outcome }) => {
-      const settlement = settlementOf(held, outcome, clock);
+    const settlements = this.enlisted.map(({ held, verdict }) => {
+      const settlement = settlementOf(held, verdict);
       return {
         consumer: held.holder.consumer,
-        receipt: receiptOf(held, outcome),
+        receipt: receiptOf(held, verdict),
         settlement: settlement.kind === 'ack' ? { kind: 'ack' as const, endsGroup: held.endsGroup } : settlement,
       };
     });
@@ -102,18 +112,20 @@ export class Transaction {
       return rolledBack(result.message);
     }
     connection.countPublished(this.sends.length);
-    for (const { held, outcome, isSettled } of this.enlisted)
+    for (const { held, verdict, isSettled } of this.enlisted)
       if (!isSettled)
-        send({ kind: 'disposition', isReceiver: false, first: held.deliveryId, settled: true, state: outcome });
+        send({ kind: 'disposition', isReceiver: false, first: held.deliveryId, settled: true, state: verdict.state });
     this.#end(this.enlisted.length);
     return null;
   }
 
   async rollback(settlement: Settlement = FAIL): Promise<void> {
+    const { unsettled } = this.#context;
     const released: Promise<unknown>[] = [];
     for (const { held, isSettled } of this.enlisted) {
-      if (!isSettled && held.holder.isOpen) this.#context.unsettled.add(held);
+      if (!isSettled && held.holder.isOpen) unsettled.add(held);
       else released.push(held.holder.consumer.settle(held, settlement));
+      if (!isSettled && !held.holder.isOpen) unsettled.noteReturned(held.deliveryId);
     }
     this.#end(released.length);
     await Promise.all(released);
@@ -165,6 +177,16 @@ export class Transactions {
       this.#open.get(id.toString('latin1'))?.transaction ??
       new Fault('transaction:unknown-id', 'the transaction is not open in this session')
     );
+  }
+
+  /** A message of it was not taken. These two do nothing outside an open transaction. */
+  fail(id: Buffer | null, fault: Fault): void {
+    if (id !== null) this.#open.get(id.toString('latin1'))?.transaction.fail(fault);
+  }
+
+  countUnfinished(id: Buffer | null, change: number): void {
+    const entry = id === null ? undefined : this.#open.get(id.toString('latin1'));
+    if (entry !== undefined) entry.transaction.unfinished += change;
   }
 
   /** The caller commits it or rolls it back. */

@@ -1,23 +1,34 @@
 /** The deliveries of a session that await their outcome, and what each outcome means to a queue. */
 import { DURATION_MAX_MS, errorDetails } from '../../../message/index.ts';
+import type { ErrorDetails } from '../../../message/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import type { QueueConsumer } from '../../../queue/routing/index.ts';
 import type { Settlement, SourcedReceipt } from '../../../queue/service/index.ts';
 import { UNACKNOWLEDGED_BYTES } from '../../../server/index.ts';
 import type { MemoryCharge } from '../../../server/index.ts';
 import { ACK, FAIL, REJECT, REQUEUE } from '../consuming.ts';
-import type { AnyComposite } from './codec/composites.ts';
+import type { AnyComposite, Composite, Draft } from './codec/composites.ts';
 import { fieldsOf, numberOf } from './codec/values.ts';
 import { DELAY_ANNOTATIONS } from './to-record.ts';
 
 /** The application never saw it. */
 export const UNSEEN: Settlement = { kind: 'release', uncounted: true };
 
+/** What is kept of an outcome. It is worked out once for a range of deliveries, and holds nothing large. */
+export interface Verdict {
+  /** Null for `released`, which depends on the link. */
+  readonly settlement: Settlement | null;
+  /** The error of a rejection, which the dead letter shows. */
+  readonly report: ErrorDetails | null;
+  /** For the reply to a client that has not settled. */
+  readonly state: Draft;
+}
+
 export interface Holder {
   readonly consumer: QueueConsumer;
   readonly queue: string;
   /** For a delivery that is settled without an outcome. */
-  readonly defaultOutcome: AnyComposite | null;
+  readonly defaultVerdict: Verdict | null;
   /** What `released` means. */
   readonly release: Settlement;
   /** Its deliveries that open transactions hold. */
@@ -31,6 +42,10 @@ export interface Held extends SourcedReceipt {
   readonly endsGroup: boolean;
 }
 
+export const ERROR_CHARACTERS_MAX = 1024;
+const ACCEPTED: Verdict = { settlement: ACK, report: null, state: { kind: 'accepted' } };
+const RELEASED: Verdict = { settlement: null, report: null, state: { kind: 'released' } };
+
 export const isOutcome = ({ kind }: AnyComposite): boolean =>
   kind === 'accepted' || kind === 'rejected' || kind === 'released' || kind === 'modified';
 
@@ -42,11 +57,7 @@ export function changesMessage(outcome: AnyComposite | null): boolean {
   );
 }
 
-export function settlementOf({ holder, endsGroup }: Held, given: AnyComposite | null, clock: Clock): Settlement {
-  const outcome = given ?? holder.defaultOutcome;
-  if (outcome?.kind === 'accepted') return endsGroup ? { kind: 'ack', mayLinger: true, endsGroup } : ACK;
-  if (outcome?.kind === 'rejected') return REJECT;
-  if (outcome?.kind !== 'modified') return holder.release;
+function modification(outcome: Composite<'modified'>, clock: Clock): Settlement {
   if (outcome.undeliverableHere === true) return REJECT;
   const annotations = fieldsOf(outcome.messageAnnotations);
   const time = numberOf(annotations?.get(DELAY_ANNOTATIONS.time));
@@ -56,16 +67,38 @@ export function settlementOf({ holder, endsGroup }: Held, given: AnyComposite | 
   return failed ? FAIL : REQUEUE;
 }
 
-/** With the error of a rejection, which the dead letter shows. */
-export function receiptOf(held: Held, outcome: AnyComposite | null): SourcedReceipt {
-  if (outcome?.kind !== 'rejected' || outcome.error?.kind !== 'error') return held;
-  const { condition, description } = outcome.error;
-  return { ...held, report: errorDetails({ name: condition, message: description ?? condition }) };
+/** A slice would keep its whole text. */
+const shortened = (text: string): string => Buffer.from(text.slice(0, ERROR_CHARACTERS_MAX)).toString();
+
+export function verdictOf(outcome: AnyComposite, clock: Clock): Verdict {
+  if (outcome.kind === 'accepted') return ACCEPTED;
+  if (outcome.kind === 'modified') {
+    const state = { ...outcome, messageAnnotations: null };
+    return { settlement: modification(outcome, clock), report: null, state };
+  }
+  if (outcome.kind !== 'rejected') return RELEASED;
+  const error = outcome.error?.kind === 'error' ? outcome.error : null;
+  const report =
+    error &&
+    errorDetails({ name: shortened(error.condition), message: shortened(error.description ?? error.condition) });
+  return { settlement: REJECT, report, state: { kind: 'rejected' } };
+}
+
+/** @param verdict null if it was settled without an outcome */
+export function settlementOf({ holder, endsGroup }: Held, verdict: Verdict | null): Settlement {
+  const settlement = (verdict ?? holder.defaultVerdict)?.settlement ?? holder.release;
+  return endsGroup && settlement === ACK ? { kind: 'ack', mayLinger: true, endsGroup } : settlement;
+}
+
+export function receiptOf(held: Held, verdict: Verdict | null): SourcedReceipt {
+  return verdict?.report == null ? held : { ...held, report: verdict.report };
 }
 
 export class Unsettled {
   readonly #byId = new Map<number, Held>();
   readonly #memory: MemoryCharge;
+  /** The latest delivery that has returned to its queue because its link ended. */
+  #lastReturned: number | null = null;
 
   constructor(memory: MemoryCharge) {
     this.#memory = memory;
@@ -95,7 +128,19 @@ export class Unsettled {
   }
 
   takeAllOf(holder: Holder): Held[] {
-    return this.#takeIf((held) => held.holder === holder);
+    const taken = this.#takeIf((held) => held.holder === holder);
+    for (const { deliveryId } of taken) this.noteReturned(deliveryId);
+    return taken;
+  }
+
+  noteReturned(deliveryId: number): void {
+    if (this.#lastReturned === null || ((deliveryId - this.#lastReturned) | 0) > 0) this.#lastReturned = deliveryId;
+  }
+
+  /** Whether a range may name a delivery that has returned. `taken` is what it held. */
+  lacksReturned(first: number, last: number, taken: readonly Held[]): boolean {
+    const span = this.#lastReturned === null ? -1 : Math.min((this.#lastReturned - first) | 0, (last - first) >>> 0);
+    return span >= 0 && taken.filter(({ deliveryId }) => (deliveryId - first) >>> 0 <= span).length <= span;
   }
 
   free(count: number): void {

@@ -1,6 +1,8 @@
 /** AMQP 1.0 connections on simulated nodes: logins, permissions, limits, and the failures of nodes. */
+import { queryObjects } from 'node:v8';
 import { expect, it } from 'vitest';
 import { AMQP_HEADER, SASL_HEADER } from '../../../../src/protocols/amqp/v1/codec/frames.ts';
+import { Link } from '../../../../src/protocols/amqp/v1/link.ts';
 import { ACCEPTED, bodiesOf, errorOf, JMS, management, map, scene, story, text } from './rig.ts';
 
 const onNode = (node) => ({ partitions: null, replicationFactor: null, assignments: [[node]] });
@@ -142,11 +144,26 @@ it('frees the memory of links and sessions, and ends a session that has too many
     for (let count = 0; count < 2000 && session.ended === null; count += 1)
       await session.sender(null, {
         name: 'n'.repeat(7000),
-        properties: new Map([['fill', { type: 'array', value: Array(16_000).fill(null) }]]),
+        properties: new Map([['fill', { type: 'array', value: Array(2000).fill(null) }]]),
       });
     expect(errorOf(session)).toMatch(/^amqp:resource-limit-exceeded: no memory for another link/);
     await stage.pause();
     expect(connection.retainedBytes).toBe(before);
+  }));
+
+it('keeps nothing of a session that it has ended, while the client has not', () =>
+  story({}, async ({ cluster, connect, run }) => {
+    const client = await run(() => connect());
+    const session = client.begin();
+    await run(() => Promise.all([session.sender(null), session.receiver('q')]));
+    const send = client.send.bind(client);
+    client.send = (channel, body, payload) => body.kind === 'end' || send(channel, body, payload);
+    const links = () => queryObjects(Link, { format: 'count' });
+    const before = links();
+    session.send({ kind: 'detach', handle: 99 });
+    await cluster.run(1000);
+    expect(errorOf(session)).toMatch(/^amqp:session:unattached-handle/);
+    expect(links()).toBeLessThanOrEqual(before - 2);
   }));
 
 it('keeps its links when the leader dies, and counts no attempt when its own node stops', () =>

@@ -22,7 +22,7 @@ async function coordinator(session) {
   const begin = async () => {
     const { txnId } = await link.send({ command: { kind: 'declare' } });
     return {
-      send: (sender, body) => sender.send(body, { state: { kind: 'transactional-state', txnId } }),
+      send: (sender, body, more) => sender.send(body, { ...more, state: { kind: 'transactional-state', txnId } }),
       accept: ({ deliveryId }) => session.settle(deliveryId, { kind: 'transactional-state', txnId, outcome: ACCEPTED }),
       discharge: (fail = false) => link.send({ command: { kind: 'discharge', txnId, fail } }),
     };
@@ -108,6 +108,96 @@ it('rolls back if a send is lost with its link', () =>
       for (const each of [first, second]) expect(errorOf(await each.discharge())).toMatch(/^amqp:transaction:rollback/);
     }
     expect(bodiesOf(await drain(client.begin(), queue('q')))).toEqual([]);
+  }));
+
+const SPOILERS = {
+  'an oversized message': ({ send }, link) => send(link, { data: Buffer.alloc(30_000) }),
+  'an unknown message format': ({ send }, link) => send(link, message('x'), { messageFormat: 7 }),
+  'an incomplete message': ({ send }, link) => void send(link, message('x'), { more: true }),
+  'an incomplete message whose link has closed': ({ send }, link) => (
+    void send(link, message('x'), { more: true }),
+    link.detach()
+  ),
+  'a message behind a failure of its link': ({ send }, link) =>
+    Promise.all([link.send(message('x'), { messageFormat: 7 }), send(link, message('y'))]),
+  'a message without a route': async ({ send }, { session }) =>
+    send(await session.sender('/exchanges/amq.direct/none'), message('x')),
+  'the outcome of a delivery whose link has failed': async ({ accept }, { session }) => {
+    const input = await session.sender(queue('in'));
+    for (const body of ['small', 'large'.repeat(1000)]) await input.send(message(body));
+    const receiver = await session.receiver(queue('in'), { maxMessageSize: 1000 });
+    await receiver.flow(2, { drain: true });
+    await receiver.until('detach');
+    accept(receiver.deliveries[0]);
+  },
+};
+
+it('commits nothing of a transaction that has lost a part', () =>
+  scene({ settings: ['amqp.max.message.bytes=20000'] }, async ({ connect, drain }) => {
+    const session = (await connect(JMS)).begin();
+    const { begin } = await coordinator(session);
+    for (const [name, spoil] of Object.entries(SPOILERS)) {
+      const [transaction, link] = [await begin(), await session.sender(queue('q'))];
+      await transaction.send(link, message(name));
+      await spoil(transaction, link);
+      expect(`${name}: ${errorOf(await transaction.discharge())}`).toContain(': amqp:transaction:rollback');
+    }
+    const [transaction, link] = [await begin(), await session.sender(queue('q'))];
+    await transaction.send(link, message('whole'.repeat(3000)));
+    transaction.accept((await drain(session, queue('in'))).deliveries[0]);
+    expect(await transaction.discharge()).toEqual(ACCEPTED);
+    expect(bodiesOf(await drain(session, queue('q')))).toEqual(['whole'.repeat(3000)]);
+  }));
+
+it('keeps every message for a slow subscriber', () =>
+  scene({}, async ({ connect, pause }) => {
+    const session = (await connect()).begin();
+    const [link, sender] = [await session.receiver(topic('t'), { sndSettleMode: 1 }), await session.sender(topic('t'))];
+    for (let count = 0; count < 120; count += 1) await sender.send({ data: Buffer.alloc(90_000) });
+    await link.flow(1000);
+    await pause(5000);
+    expect(link.deliveries.length).toBe(120);
+  }));
+
+it('leaves subscriptions as they were when it refuses a link', () =>
+  scene({ settings: ['authorizer=true'] }, async ({ connect, rig, pause }) => {
+    const acl = { resourceType: 'topic', name: '*', pattern: 'literal', principal: 'User:ANONYMOUS', host: '*' };
+    const unreadable = { ...acl, name: 'stomp-durable.app.hidden', operation: 'read', permission: 'deny' };
+    const acls = [{ ...acl, operation: 'all', permission: 'allow' }, unreadable];
+    await rig
+      .node(1)
+      .commands()
+      .submit({ kind: 'create-acls', acls }, 5000)
+      .then(() => pause());
+    const session = (await connect(named('app'))).begin();
+    const subscriptions = () =>
+      [...rig.node(1).image().routing.byDestination.values()].flatMap((each) =>
+        [...each.values()].map(({ routingKey }) => routingKey),
+      );
+    await (await session.receiver(topic('old', { durable: 2 }), { name: 'mine' })).detach(false);
+    const offset = { filter: new Map([filter('rabbitmq:stream-offset-spec', 'first')]) };
+    const properties = new Map([['rabbitmq:priority', 'high']]);
+    const attempts = [
+      [topic('new', { durable: 2, ...offset }), { name: 'mine' }],
+      [topic('new', { durable: 2 }), { name: 'mine', properties }],
+      [{ address: 'new', capabilities: ['topic', 'shared'], ...offset }, { name: 'ours' }],
+      [topic('new', { durable: 2 }), { name: 'hidden' }],
+    ];
+    for (const [source, attach] of attempts) expect(errorOf(await session.receiver(source, attach))).toMatch(/^amqp:/);
+    expect(subscriptions()).toEqual(['old']);
+  }));
+
+it('reports the options that have no effect', () =>
+  scene({}, async ({ connect, rig }) => {
+    const session = (await connect()).begin();
+    await session.receiver(queue('q', { filter: new Map([filter('apache.org:no-local-filter:list', null)]) }));
+    await (await session.sender('/queues/q')).send({ properties: { absoluteExpiryTime: 1 }, value: 'late' });
+    expect(
+      rig
+        .node(1)
+        .ignoredOptions.list()
+        .map(({ option }) => option),
+    ).toEqual(['no-local', 'absolute-expiry-time']);
   }));
 
 it('selects by typed properties, browses without taking, and orders by priority', () =>
@@ -248,4 +338,8 @@ it('keeps a client id unique across nodes and with OpenWire', () =>
     await connect(named('app'), 2);
     await (await new OpenWireClient('java').connect(network, 'node3', OPENWIRE_PORT)).logIn({ clientId: 'classic' });
     expect(await refusal('classic')).toMatch(/already connected/);
+    const clientId = 'ID:00112233-4455-6677-8899-aabbccddeeff:1';
+    const logIn = async (node) =>
+      (await new OpenWireClient(node).connect(network, node, OPENWIRE_PORT)).logIn({ clientId });
+    expect([await logIn('node1'), await logIn('node2')]).toEqual([null, expect.stringContaining('already connected')]);
   }));

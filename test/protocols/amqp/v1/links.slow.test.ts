@@ -134,6 +134,12 @@ it('refuses by name what is missing or left out, and keeps the session', () =>
       [session.receiver('/exchanges/amq.direct'), /^amqp:invalid-field/],
       [session.sender('/queues/%ff'), /^amqp:invalid-field/],
       [session.sender('/exchange/amq.direct/key'), /version 1 address/],
+      [session.receiver({ address: 'topic://t', timeout: 60 }), /a timeout on a subscription/],
+      [session.receiver({ address: 'topic://t', expiryPolicy: 'never' }), /expiry policy never/],
+      ...['1000', int(0)].map((value) => [
+        session.receiver('/queues/q', { properties: new Map([['rabbitmq:consumer-timeout', value]]) }),
+        /rabbitmq:consumer-timeout must be an integer from 1/,
+      ]),
       [session.sender('$cbs'), /\$cbs is not supported/],
       [session.sender('a,b'), /composite destination/],
       [session.receiver('a.>'), /queue wildcard/],
@@ -238,6 +244,7 @@ it('manages queues, exchanges and bindings', () =>
       ],
       ['POST', '/bindings', map({ source: 'x', destination_queue: 'q', binding_key: 'a b', arguments: map({}) }), 204],
       ['DELETE', '/bindings/src=x;dstq=q;key=a%20b;args=', null, 204],
+      ['POST', '/bindings', map({ source: 'x', destination_queue: 'q', destination_exchange: 'x' }), 400],
       ['GET', '/nodes', null, 400],
     ];
     for (const [method, path, body, status] of statuses)

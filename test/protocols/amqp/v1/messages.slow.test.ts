@@ -70,6 +70,26 @@ it('delivers the bare message byte for byte, also as a dead letter', () =>
     expect((await drain(session, '/queues/dead')).deliveries.map(bare)).toEqual(messages);
   }));
 
+it('leaves compound keys out of the headers, however deep they are', () =>
+  scene({}, async (stage) => {
+    const deep = Array.from({ length: 30 }).reduce(
+      (key) => ({
+        type: 'map',
+        value: [
+          [key, null],
+          [int(1), 'one'],
+        ],
+      }),
+      '"',
+    );
+    const client = await stage.connect({ open: { properties: new Map([['deep', deep]]) } });
+    await (
+      await client.begin().sender('q')
+    ).send(text('deep', { annotations: { 'x-a': deep }, application: { a: deep } }));
+    const { properties } = await (await channel091(stage))('basic.get', { queue: 'q', noAck: true });
+    expect(argumentsOf(properties.headers)).toEqual({ 'x-a': { 1: 'one' }, a: { 1: 'one' } });
+  }));
+
 it('converts to and from 0-9-1', () =>
   scene({}, async (stage) => {
     const client = await stage.connect();

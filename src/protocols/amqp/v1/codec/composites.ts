@@ -1,5 +1,5 @@
 /** Reads and writes the composite types of spec.ts as plain objects. A field that is absent is null. */
-import { DECODE_LIMITS, malformed } from './decoder.ts';
+import { malformed } from './decoder.ts';
 import type { Decoder } from './decoder.ts';
 import type { Encoder } from './encoder.ts';
 import { COMPOSITES, DESCRIPTOR_CODES } from './spec.ts';
@@ -127,8 +127,7 @@ function readField(decoder: Decoder, layout: Layout, { name, type }: Layout['fie
 export function readComposite(decoder: Decoder, depth = 0, descriptor = readDescriptor(decoder)): AnyComposite {
   const layout = BY_CODE.get(descriptor);
   if (layout === undefined) throw malformed(`unknown descriptor 0x${descriptor.toString(16)}`);
-  if (depth > DECODE_LIMITS.depth) throw malformed(`values are nested deeper than ${DECODE_LIMITS.depth} levels`);
-  if ((decoder.values += 1) > DECODE_LIMITS.values) throw malformed(`more than ${DECODE_LIMITS.values} values`);
+  decoder.count(depth);
   const composite = { ...layout.blank };
   const code = decoder.octet();
   if (code !== Code.list0) {

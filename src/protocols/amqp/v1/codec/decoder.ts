@@ -4,8 +4,10 @@ import type { Entry, Value } from './values.ts';
 
 export const DECODE_LIMITS = {
   depth: 32,
-  /** In one frame, or in the sections of one message. An array can declare billions of elements that take no bytes. */
+  /** In the sections of one message. An array can declare billions of elements that take no bytes. */
   values: 16_384,
+  /** In one performative. */
+  frameValues: 2048,
 };
 
 /** The bytes of a fixed-width value, by the high half of its format code. */
@@ -20,8 +22,10 @@ export class Decoder {
   end: number;
   /** Decoded so far. */
   values = 0;
+  readonly #valuesMax: number;
 
-  constructor(buffer: Buffer, start = 0, end = buffer.length) {
+  constructor(buffer: Buffer, start = 0, end = buffer.length, valuesMax = DECODE_LIMITS.values) {
+    this.#valuesMax = valuesMax;
     this.buffer = buffer;
     this.at = start;
     this.end = end;
@@ -48,14 +52,19 @@ export class Decoder {
     return (code & 0x10) === 0 ? this.octet() : this.uint32();
   }
 
+  /** Applies the limits to one more value. */
+  count(depth: number): void {
+    if (depth > DECODE_LIMITS.depth) throw malformed(`values are nested deeper than ${DECODE_LIMITS.depth} levels`);
+    if ((this.values += 1) > this.#valuesMax) throw malformed(`more than ${this.#valuesMax} values`);
+  }
+
   value(depth = 0): Value {
     return this.valueOf(this.octet(), depth);
   }
 
   /** The value whose format code has been read. */
   valueOf(code: number, depth: number): Value {
-    if (depth > DECODE_LIMITS.depth) throw malformed(`values are nested deeper than ${DECODE_LIMITS.depth} levels`);
-    if ((this.values += 1) > DECODE_LIMITS.values) throw malformed(`more than ${DECODE_LIMITS.values} values`);
+    this.count(depth);
     if (code === Code.described) {
       const descriptor = this.value(depth + 1);
       return { type: 'described', value: this.value(depth + 1), descriptor };

@@ -4,7 +4,7 @@ import type { ChunkBuffer } from '../../../../platform/bytes/index.ts';
 import { COPY_BYTES_MAX } from '../../codec/frame-writer.ts';
 import { readComposite, writeComposite } from './composites.ts';
 import type { AnyComposite, Draft } from './composites.ts';
-import { Decoder } from './decoder.ts';
+import { DECODE_LIMITS, Decoder } from './decoder.ts';
 import { Encoder } from './encoder.ts';
 import { COMPOSITES } from './spec.ts';
 import { Code, Fault } from './values.ts';
@@ -20,7 +20,7 @@ const HEAD_BYTES = 8;
 const AMQP_FRAME = 0x0200_0000;
 const SASL_FRAME = 0x0201_0000;
 /** Heap memory of a decoded value. */
-const VALUE_BYTES = 128;
+export const VALUE_BYTES = 128;
 const EMPTY = Buffer.alloc(0);
 
 export interface Frame {
@@ -49,7 +49,7 @@ export function readFrame(input: ChunkBuffer, bytesMax: number): Frame | null {
     const type = head.readUInt8(start + 5);
     if (type > 1) throw framingError(`unknown frame type ${type}`);
     if (offset === size) continue;
-    const decoder = new Decoder(head, start + offset, start + size);
+    const decoder = new Decoder(head, start + offset, start + size, DECODE_LIMITS.frameValues);
     let body = readComposite(decoder);
     // A link keeps its attach, whose views would keep the whole network chunk.
     if (body.kind === 'attach') body = readComposite(new Decoder(keptCopy(head.subarray(start + offset, decoder.at))));
