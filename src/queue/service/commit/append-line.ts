@@ -6,24 +6,12 @@ import { Scheduler } from '../../../../storage/index.ts';
 import type { Clock, WorkBudget } from '../../../../storage/index.ts';
 
 /** The line is overloaded once its oldest append has waited this long. */
-export const OVERLOADED_MS = 1000;
-
-export interface Waiting {
-  readonly since: number;
-  readonly deadline: number;
-  readonly start: () => void;
-}
-
-export function takeNext(line: Waiting[], now: number): Waiting | undefined {
-  const [oldest] = line;
-  const isOverloaded = oldest !== undefined && now - oldest.since > OVERLOADED_MS && now <= oldest.deadline;
-  return isOverloaded ? line.pop() : line.shift();
-}
+const OVERLOADED_MS = 1000;
 
 export class AppendLine {
   readonly #clock: Clock;
   readonly #budget: WorkBudget;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: { readonly since: number; readonly deadline: number; readonly start: () => void }[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -39,5 +27,9 @@ export class AppendLine {
     });
   }
 
-  readonly #startNext = (): void => takeNext(this.#waiting, this.#clock.now())?.start();
+  readonly #startNext = (): void => {
+    const [[oldest], now] = [this.#waiting, this.#clock.now()];
+    const isOverloaded = oldest !== undefined && now - oldest.since > OVERLOADED_MS && now <= oldest.deadline;
+    (isOverloaded ? this.#waiting.pop() : this.#waiting.shift())?.start();
+  };
 }

@@ -25,7 +25,6 @@ import type { QueueError, Result } from '../result.ts';
 import { CommitPlan } from './commit-plan.ts';
 import type { Committable, PlannedPart } from './commit-plan.ts';
 import { CommitRelay } from './commit-relay.ts';
-import { CommitWindow } from './commit-window.ts';
 import { GroupCommit } from './group-commit.ts';
 import { defineCommitCalls } from './leader-commit.ts';
 import type { CommitCalls, TransactionRef } from './leader-commit.ts';
@@ -34,7 +33,7 @@ import type { WaitCalls } from './leader-waits.ts';
 import { bindWaits } from './planned-wait.ts';
 import { placeOf } from './shared-plan.ts';
 import type { SharablePlan, SharedPlan } from './shared-plan.ts';
-import { aborted, participantsKey, unknownOutcome } from './types.ts';
+import { aborted, unknownOutcome } from './types.ts';
 import type { CommitIdentity, Committed, Participant, PositionRequest, TransactionPort } from './types.ts';
 
 /** The coordinator aborts a transaction when it sees this node fenced, or its clock jumps. Neither is the client's fault. */
@@ -101,7 +100,6 @@ export class Committer {
   readonly #waitCalls: WaitCalls;
   readonly #groups: GroupCommit;
   readonly #relay: CommitRelay;
-  readonly #window: CommitWindow;
   /** Unused idempotent producers. Each commit of one batch takes the next epoch of one. */
   readonly #producers: CommitProducer[] = [];
   readonly #onIdle = new Set<() => void>();
@@ -114,7 +112,6 @@ export class Committer {
     this.#calls = defineCommitCalls(options.router, options.engine, options.transactions);
     this.#waitCalls = defineWaitCalls(options.router, options.engine);
     const { clock, image } = options.router.context;
-    this.#window = new CommitWindow(clock);
     this.#groups = new GroupCommit({
       clock,
       image,
@@ -243,21 +240,10 @@ export class Committer {
     return result.kind === 'error' && result.outcome === 'aborted' ? { ...result, isFinal: true } : result;
   }
 
-  #coordinate(
+  async #coordinate(
     plan: SharablePlan,
     identity?: CommitIdentity,
     followsAnother = identity?.isRepeat === true,
-  ): Promise<Committed> {
-    const { deadline = Infinity, parts } = plan;
-    const commit = (): Promise<Committed> => this.#attempt(plan, identity, followsAnother);
-    if (deadline === Infinity) return commit();
-    return this.#window.run(participantsKey(parts.map(({ participant }) => participant)), deadline, commit);
-  }
-
-  async #attempt(
-    plan: SharablePlan,
-    identity: CommitIdentity | undefined,
-    followsAnother: boolean,
   ): Promise<Committed> {
     const sends = this.#sendsTo(plan.parts, 'queue');
     const mayDeadlock = sends.length > 1 && sends.filter((part) => this.#isLimited(part)).length > 1;
