@@ -59,6 +59,20 @@ export function refusal(code: number, what: string, detail: string | null = null
 /** Every such refusal has these words, whatever its code. */
 export const lacksMemory = ({ message }: ClientError): boolean => message.includes('no memory for more');
 
+/**
+ * For one call: true at a refusal for memory that no other node can make up for. After a refused connection the call tries once more,
+ * so it ends when it comes back to nodes that have all refused it.
+ */
+export function untilNoMemory(): (error: ClientError) => boolean {
+  let refused: readonly string[] = [];
+  return (error) => {
+    if (!lacksMemory(error)) return false;
+    if (error.kind === 'refused' || error.addresses.every((address) => refused.includes(address))) return true;
+    refused = [...refused, ...error.addresses];
+    return false;
+  };
+}
+
 /** Throws {@link refusal} unless `code` is 0. */
 export function refuseUnlessOk(code: number, what: string, detail: string | null = null, reason = ''): void {
   if (code !== 0) throw refusal(code, what, detail, reason);

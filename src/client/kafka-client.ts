@@ -18,7 +18,7 @@ import { sleep } from '../platform/ports/index.ts';
 import { formatAddress, parseAddress } from './address.ts';
 import type { Address } from './address.ts';
 import type { BrokerLink } from './broker-link.ts';
-import { ClientError, lacksMemory, refusal } from './client-error.ts';
+import { ClientError, refusal, untilNoMemory } from './client-error.ts';
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS } from './client-options.ts';
 import type { ClientOptions, ClientPorts } from './client-options.ts';
 import { ClusterBinding } from './cluster-binding.ts';
@@ -336,12 +336,12 @@ export class KafkaClient {
   /**
    * Does `work` until it succeeds, fails for good, or the time of the call is over; the last error then stands.
    *
-   * @param givesUp by default at a refusal for memory, which its caller should hear of at once
+   * @param givesUp by default at a refusal for memory, unless another node can serve the call
    */
   async retry<T>(
     work: () => Promise<T>,
     timeoutMs = this.callTimeoutMs,
-    givesUp: (error: ClientError) => boolean = lacksMemory,
+    givesUp: (error: ClientError) => boolean = untilNoMemory(),
   ): Promise<T> {
     const deadline = this.ports.clock.now() + timeoutMs;
     for (let attempt = 0; ; attempt += 1) {

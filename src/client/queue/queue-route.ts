@@ -1,5 +1,5 @@
 /** Chooses the node for a queue request. Every node serves every queue, but a partition's leader saves the relay. */
-import { ClientError, lacksMemory } from '../client-error.ts';
+import { ClientError, untilNoMemory } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { receiveMessages, settleMessages } from './queue-requests.ts';
 import type { QueueSource, ReceivedMessage, ReceiveRequest } from './queue-requests.ts';
@@ -45,12 +45,13 @@ export function onQueueNode<T>(
   givesUp?: (error: ClientError) => boolean,
 ): Promise<T> {
   let last: number | null = null;
+  const hasNoMemory = untilNoMemory();
   const attempt = async (): Promise<T> => {
     last = await queueNode(kafka, topic, last);
     return request(last);
   };
   return kafka.within(
-    kafka.retry(attempt, undefined, (error) => lacksMemory(error) || givesUp?.(error) === true),
+    kafka.retry(attempt, undefined, (error) => hasNoMemory(error) || givesUp?.(error) === true),
     kafka.strictTimeoutMs + waitMs,
   );
 }
