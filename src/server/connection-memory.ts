@@ -4,12 +4,14 @@
  */
 import { STATE_KINDS } from '../cluster/memory/index.ts';
 import type { HeldMemory } from '../cluster/memory/index.ts';
+import { ADMIN_CLIENT_ID } from '../message/index.ts';
 import { hostOf } from '../security/index.ts';
 import type { ClientConnection } from './connection.ts';
 
 const RESERVE_CONNECTIONS = 64;
 /** Any client can claim these ids, which gains it a place in the reserve and nothing else. */
-const OPERATOR_IDS: ReadonlySet<string> = new Set(['flotilla-cli', 'flotilla-health']);
+const CLI_IDS: ReadonlySet<string> = new Set(['flotilla-cli', ADMIN_CLIENT_ID]);
+const OPERATOR_IDS: ReadonlySet<string> = new Set([...CLI_IDS, 'flotilla-health']);
 const COSTS: Readonly<Record<string, number>> = STATE_KINDS.connections.costs;
 
 const costOf = (protocol: string): number => COSTS[protocol] ?? STATE_KINDS.connections.costs.other;
@@ -21,7 +23,7 @@ export const isOperator = ({ protocol, clientName }: ClientConnection): boolean 
 
 export class ConnectionMemory {
   readonly #memory: HeldMemory;
-  /** Oldest first. They are not charged. */
+  /** The longest idle first. They are not charged. */
   readonly #reserve = new Set<ClientConnection>();
 
   constructor(memory: HeldMemory) {
@@ -32,12 +34,12 @@ export class ConnectionMemory {
     return this.#memory.refusal;
   }
 
-  /** In the reserve, a new connection displaces the oldest that is not an operator's. Only its first request tells whose it is. */
+  /** In the reserve, a new connection displaces the longest idle that is not the CLI's. Only its first request tells whose it is. */
   admits(protocol: string, remote: string): boolean {
     if (this.#fits(protocol, remote)) return true;
     if (protocol !== 'kafka') return false;
     if (this.#reserve.size < RESERVE_CONNECTIONS) return true;
-    const oldest = this.#reserve.values().find((each) => !isOperator(each) && !each.isClosed);
+    const oldest = this.#reserve.values().find((each) => !CLI_IDS.has(each.clientName) && !each.isClosed);
     oldest?.abort({ kind: 'shutdown', message: this.refusal });
     return oldest !== undefined;
   }
@@ -55,8 +57,8 @@ export class ConnectionMemory {
 
   /** Whether its requests may run. It leaves the reserve if there is room by now. */
   serves(connection: ClientConnection): boolean {
-    if (this.#reserve.size === 0 || !this.#reserve.has(connection) || isOperator(connection)) return true;
-    if (!this.#fits(connection.protocol, connection.remote)) return false;
+    if (this.#reserve.size === 0 || !this.#reserve.has(connection) ) return true;
+    if (!isOperator(connection) && !this.#fits(connection.protocol, connection.remote)) return false;
     this.#reserve.delete(connection);
     this.add(connection);
     return true;
