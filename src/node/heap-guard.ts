@@ -16,6 +16,8 @@ const RISE_SHARE = 0.02;
 const CRITICAL_SHARE = 0.9;
 /** Closing has helped if it has freed this much. */
 const FREED_SHARE = 0.002;
+/** Connections are chosen by what they are known to hold only if that frees this much. */
+const KNOWN_SHARE = 0.01;
 /** A collection takes time that grows with the heap, so a larger one is collected less often. */
 const COLLECTED_BYTES_PER_MS = 128 << 10;
 const INTERVAL_MS_MIN = 1000;
@@ -39,6 +41,10 @@ export class HeapGuard {
   #phase: 'settling' | 'judging' = 'judging';
   #lastStep: 'refused' | 'closed' | 'in-vain' = 'refused';
   #doublings = 0;
+  /** Rounds of closing in a row after which the heap has risen again. */
+  #misses = 0;
+  /** What survived the last collection that was judged. */
+  #judged = 0;
 
   constructor(options: HeapGuardOptions) {
     this.#options = options;
@@ -64,18 +70,22 @@ export class HeapGuard {
       return this.#onStep('refused', bytes);
     }
     const hasRisen = bytes > this.#baseline + RISE_SHARE * this.#limit;
+    if (this.#lastStep === 'refused') this.#misses = 0;
+    else if (hasRisen) this.#misses += 1;
     if (hasRisen) return this.#close(bytes);
     if (this.#phase === 'settling') return;
     const hasFreed = bytes < this.#baseline - FREED_SHARE * this.#limit;
     if (this.#lastStep === 'closed' && hasFreed && bytes >= SHORT_SHARE * this.#limit) return this.#close(bytes);
     if (this.#lastStep === 'refused' && bytes >= CRITICAL_SHARE * this.#limit) return this.#close(bytes);
     if (this.#lastStep === 'closed') this.#lastStep = hasFreed ? 'refused' : 'in-vain';
-    this.#doublings = hasFreed ? 0 : Math.min(this.#doublings + 1, DOUBLINGS_MAX);
+    const hasChanged = Math.abs(bytes - this.#judged) > FREED_SHARE * this.#limit;
+    this.#doublings = hasChanged ? 0 : Math.min(this.#doublings + 1, DOUBLINGS_MAX);
+    this.#judged = bytes;
     this.#baseline = Math.min(this.#baseline, bytes);
   }
 
   #close(bytes: number): void {
-    const closed = this.#options.clients.closeLargest();
+    const closed = this.#options.clients.closeLargest(KNOWN_SHARE * this.#limit, this.#misses);
     const fields = { ...this.#fields(bytes), count: closed.length, largest: closed[0]?.remote ?? '' };
     if (closed.length > 0)
       this.#options.ports.log.log('error', 'the heap is nearly full: closed the connections that hold most', fields);
@@ -84,6 +94,7 @@ export class HeapGuard {
 
   #onStep(step: 'refused' | 'closed', bytes: number): void {
     [this.#lastStep, this.#baseline, this.#phase, this.#doublings] = [step, bytes, 'settling', 0];
+    this.#judged = bytes;
     this.#collectLater();
   }
 

@@ -38,16 +38,16 @@ const STUCK_MS = 10_000;
 const STUCK_FULL_MS = 2000;
 const STUCK_CHECK_INTERVAL = millis(1000);
 const REFUSAL_LOG_INTERVAL_MS = 10_000;
-/** Of the connections, in one round while the heap is nearly full. */
+/** Of the connections, in a first round while the heap is nearly full. */
 const CLOSED_SHARE = 0.05;
-/** A round leaves out those that hold less than this share of what the largest holds. */
+/** A round by known bytes leaves out those that hold less than this share of what the largest holds. */
 const LARGE_SHARE = 0.5;
 const HEAP_FULL: CloseCause = {
   kind: 'shutdown',
   message: "no memory for this connection: the node's heap is nearly full",
 };
 
-/** About the heap that closing it would free. */
+/** The heap that closing it is known to free. */
 function heldBytes(connection: ClientConnection): number {
   let bytes = connection.retainedBytes + connection.unsentBytes + connection.input.length;
   for (const { unacknowledged } of connection.consumers())
@@ -142,14 +142,23 @@ export class ClientServer implements ListenerHost {
     );
   }
 
-  /** Closes some of the connections that hold most, and returns them, the largest first. Of equal ones, the newest go. */
-  closeLargest(): readonly ClientConnection[] {
+  /**
+   * Closes some of the connections that hold most, and returns them, the largest first. If the largest are known to hold less than
+   * `wantedBytes`, the leak has no charge. It was made from what clients sent, so each then counts with all that it has sent.
+   *
+   * @param misses how many rounds have not stopped the rise. Each doubles this one.
+   */
+  closeLargest(wantedBytes = 0, misses = 0): readonly ClientConnection[] {
     const held = [...this.#open]
       .filter((each) => !each.isClosed && !isOperator(each))
       .map((connection) => ({ connection, bytes: heldBytes(connection) }))
-      .sort((left, right) => right.bytes - left.bytes || right.connection.id - left.connection.id);
-    const large = held.filter(({ bytes }) => bytes >= LARGE_SHARE * (held[0]?.bytes ?? 0));
-    const closed = large.slice(0, Math.ceil(held.length * CLOSED_SHARE)).map(({ connection }) => connection);
+      .sort((left, right) => right.bytes - left.bytes);
+    const count = Math.ceil(held.length * Math.min(1, CLOSED_SHARE * 2 ** misses));
+    const known = held.filter(({ bytes }) => bytes >= LARGE_SHARE * (held[0]?.bytes ?? 0)).slice(0, count);
+    const isKnown = known.reduce((sum, { bytes }) => sum + bytes, 0) >= wantedBytes;
+    const suspected = ({ connection, bytes }: (typeof held)[number]): number => bytes + connection.bytesIn;
+    const chosen = isKnown ? known : held.sort((left, right) => suspected(right) - suspected(left)).slice(0, count);
+    const closed = chosen.map(({ connection }) => connection);
     for (const connection of closed) connection.abort(HEAP_FULL);
     this.heapClosed += closed.length;
     return closed;

@@ -11,7 +11,8 @@ function guarded(freedByRound) {
     collect = () => ((heap.collections += 1), listener(heap.live));
     return { collect, stop() {} };
   };
-  const closeLargest = () => ((heap.rounds += 1), (heap.live -= freedByRound), [{ remote: 'client' }]);
+  const misses = [];
+  const closeLargest = (_, missed) => (misses.push(missed), (heap.rounds += 1), (heap.live -= freedByRound), [{ remote: 'client' }]);
   const ports = { clock, log: { log() {} }, host: { oldSpaceBytes: () => 1000, watchHeap } };
   memory.addCache(() => (heap.drops += 1));
   new HeapGuard({ ports, memory, clients: { closeLargest } }).start();
@@ -21,7 +22,7 @@ function guarded(freedByRound) {
     await clock.advance(60_000);
     return [memory.isHeapShort, heap.rounds];
   };
-  return { heap, reach };
+  return { heap, reach, misses };
 }
 
 it('refuses growth first, and closes nothing while the heap stays as it is', async () => {
@@ -49,4 +50,10 @@ it('stops closing connections when that frees nothing', async () => {
     [true, 1],
     [true, 2],
   ]);
+});
+
+it('widens each round while the heap goes on rising, and starts anew in the next shortage', async () => {
+  const { reach, misses } = guarded(0);
+  for (const live of [810, 835, 860, 885, 700, 810, 835]) await reach(live);
+  expect(misses).toEqual([0, 1, 2, 0]);
 });

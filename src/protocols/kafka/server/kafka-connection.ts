@@ -114,6 +114,14 @@ const LOGIN_FAILED: CloseCause = { kind: 'done', message: 'the login has failed'
 
 const NO_MEMORY: CloseCause = { kind: 'done', message: 'no memory for more connections' };
 
+const CLIENT_NAME_LENGTH_MAX = 249;
+
+/** A copy, because a slice would keep the whole id in the heap. */
+function keptName(clientId: string): string {
+  if (clientId.length <= CLIENT_NAME_LENGTH_MAX) return clientId;
+  return Buffer.from(clientId.slice(0, CLIENT_NAME_LENGTH_MAX)).toString();
+}
+
 export class KafkaConnection implements Session<Buffer> {
   readonly buffers: ReceiveBuffers;
   readonly #connection: ClientConnection;
@@ -332,7 +340,7 @@ export class KafkaConnection implements Session<Buffer> {
     }
     const { clientId, bodyAt } = readRequestHeader(frame, schema);
     const read = (): unknown => codec.decodeRequest(schema, apiVersion, frame, bodyAt);
-    this.#connection.clientName = clientId;
+    this.#connection.clientName = keptName(clientId);
     if (!this.#connection.isServed) {
       if (apiKey !== API_VERSIONS_KEY) return this.#connection.abort(NO_MEMORY);
       const context = { ...this.#contextOf(apiVersion, clientId), lacksMemory: true };
