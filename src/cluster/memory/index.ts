@@ -8,6 +8,7 @@ export {
   mebibytes,
   memoryRemedy,
   nodeLimit,
+  nodeShare,
   noMemoryFor,
   STATE_KINDS,
 } from './kinds.ts';

@@ -188,11 +188,16 @@ export function nodeStateBytes({ brokers }: Pick<MetadataImage, 'brokers'>, node
   return bytes === HEAP_SHORT_STATE_BYTES && broker?.fenced === true ? undefined : bytes;
 }
 
+/** The kind's share on a node, whatever the other kinds leave. */
+export function nodeShare(image: Pick<MetadataImage, 'brokers'>, node: NodeId, kind: StateKind): number {
+  return kindLimit(nodeStateBytes(image, node), kind);
+}
+
 export function nodeLimit(image: Pick<MetadataImage, 'brokers'>, node: NodeId, kind: StateKind): number {
   const broker = image.brokers.get(node);
   // What a fenced node held for its clients has ended with its process.
   const lowered = broker?.fenced === true ? undefined : broker?.settings?.loweredLimits?.[kind];
-  return Math.min(kindLimit(nodeStateBytes(image, node), kind), lowered ?? Infinity);
+  return Math.min(nodeShare(image, node, kind), lowered ?? Infinity);
 }
 
 /** The limit of the smallest registered node, fenced or not. It applies to state that any node may have to hold. */

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import { countMachines, DEFAULT_REDUNDANCY, queueMode, subscriptionsOf } from '../metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../metadata/index.ts';
 import { longCharacters } from './config-costs.ts';
-import { nodeLimit, nodeStateBytes, STATE_KINDS } from './kinds.ts';
+import { nodeLimit, nodeShare, nodeStateBytes, STATE_KINDS } from './kinds.ts';
 
 /** Of the share of `replicas`. */
 const RESERVE = 0.1;
@@ -24,7 +24,7 @@ export function replicaLimit(image: MetadataImage, node: NodeId, purpose: Purpos
   const machines = countMachines(image);
   // With a spare machine, the others take over the replicas of one that is lost.
   const afterLoss = machines > DEFAULT_REDUNDANCY ? (machines - 1) / machines : 1;
-  return Math.floor(limit * (1 - RESERVE) * afterLoss);
+  return Math.min(limit, Math.floor(nodeShare(image, node, 'replicas') * (1 - RESERVE) * afterLoss));
 }
 
 /** A follower is charged as much as a leader, so a failover needs no memory. */

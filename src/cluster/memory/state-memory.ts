@@ -89,14 +89,20 @@ export class StateMemory {
     return kindLimit(this.stateBytes, kind);
   }
 
-  /** Its share, or less if the other kinds and their reserves leave less of the state memory. */
+  /**
+   * Its share, or less if the other kinds and their reserves leave less of the state memory. What clients hold leaves
+   * each stored kind its reserve on top of its usage, so that a leak does not stop its growth.
+   */
   available(kind: StateKind): number {
     const { stateBytes } = this;
     if (stateBytes === undefined) return this.limit(kind);
+    const isHeld = (each: StateKind): boolean => this.#sources.get(each) instanceof HeldMemory;
     let left = stateBytes;
     for (const other of HEAP_KINDS) {
       const bytes = this.#counted.get(other) ?? this.#sources.get(other)?.bytes() ?? 0;
-      if (other !== kind) left -= Math.max(bytes, kindReserve(stateBytes, other));
+      const reserve = kindReserve(stateBytes, other);
+      const kept = isHeld(kind) && !isHeld(other) ? Math.min(bytes + reserve, this.limit(other)) : reserve;
+      if (other !== kind) left -= Math.max(bytes, kept);
     }
     return Math.min(this.limit(kind), Math.max(left, kindReserve(stateBytes, kind)));
   }
@@ -112,8 +118,9 @@ export class StateMemory {
       const source = this.#sources.get(kind);
       if (source !== undefined && !(source instanceof HeldMemory)) this.#counted.set(kind, source.bytes());
     }
-    const step = Math.ceil(stateBytes * REPORT_STEP);
     const lowered = REPORTED_KINDS.flatMap((kind) => {
+      // A limit lags by up to two steps, which must not use up the kind's room to grow.
+      const step = Math.ceil(Math.min(stateBytes * REPORT_STEP, kindReserve(stateBytes, kind) / 3));
       const [bytes, last = Infinity] = [this.available(kind), this.#lowered[kind]];
       if (bytes >= this.limit(kind)) return [];
       if (last <= bytes && bytes < last + 2 * step) return [[kind, last] as const];

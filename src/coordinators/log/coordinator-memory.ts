@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { clusterLimit, heapCapacity, nodeLimit, noMemoryFor } from '../../cluster/memory/index.ts';
+import { clusterLimit, heapCapacity, nodeShare, noMemoryFor } from '../../cluster/memory/index.ts';
 import type { StateKind, StateMemory } from '../../cluster/memory/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
@@ -106,7 +106,9 @@ export class CoordinatorMemory {
         allowances: allowancesOf(image, topic, kind, this.#options.heap?.state.limit(kind) ?? Infinity),
       };
     const { allowances } = this.#known;
-    return partitions.reduce((sum, { partition }) => sum + (allowances[partition] ?? Infinity), 0);
+    const pool = partitions.reduce((sum, { partition }) => sum + (allowances[partition] ?? Infinity), 0);
+    // The ceiling counts only what is led here, so new ids may use all that it leaves.
+    return Math.min(pool, (this.#options.heap?.state.available(kind) ?? Infinity) / (1 - this.#options.reserve));
   }
 }
 
@@ -116,6 +118,6 @@ function allowancesOf(image: MetadataImage, topic: string, kind: StateKind, ownL
   for (const { replicas } of partitions) for (const node of replicas) counts.set(node, (counts.get(node) ?? 0) + 1);
   // A limit of 0 is a shortage of heap. That node refuses for itself, and the other leaders go on.
   return partitions.map(({ replicas }) =>
-    Math.min(...replicas.map((node) => (nodeLimit(image, node, kind) || ownLimit) / (counts.get(node) ?? 1))),
+    Math.min(...replicas.map((node) => (nodeShare(image, node, kind) || ownLimit) / (counts.get(node) ?? 1))),
   );
 }

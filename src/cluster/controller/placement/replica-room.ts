@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import {
   chargedNodes,
+  nodeLimit,
   noMemoryFor,
   ReplicaCharges,
   replicaCost,
@@ -12,6 +13,8 @@ import type { Purpose } from '../../memory/index.ts';
 import type { MetadataImage, Topic } from '../../metadata/index.ts';
 import { memoryRefusal } from '../commands/refusal.ts';
 import type { Refusal } from '../commands/refusal.ts';
+
+const LOWERED = '. Other state on that node, such as consumers, has lowered this limit: see `flotilla doctor`';
 
 export interface Addition {
   /** What every node pays. */
@@ -46,8 +49,9 @@ export class ReplicaRoom {
     for (const node of this.#image.brokers.keys()) {
       if (added.on(node) <= 0) continue;
       const limit = replicaLimit(this.#image, node, purpose);
-      if (this.#charges.on(node) + added.on(node) > limit)
-        return memoryRefusal('invalid-partitions', noMemoryFor('replicas', limit, node));
+      if (this.#charges.on(node) + added.on(node) <= limit) continue;
+      const isLowered = limit > 0 && limit === nodeLimit(this.#image, node, 'replicas');
+      return memoryRefusal('invalid-partitions', noMemoryFor('replicas', limit, node) + (isLowered ? LOWERED : ''));
     }
     return null;
   }
