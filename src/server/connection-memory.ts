@@ -57,7 +57,7 @@ export class ConnectionMemory {
 
   /** Whether its requests may run. It leaves the reserve if there is room by now. */
   serves(connection: ClientConnection): boolean {
-    if (this.#reserve.size === 0 || !this.#reserve.has(connection) ) return true;
+    if (this.#reserve.size === 0 || !this.#reserve.has(connection)) return true;
     if (!isOperator(connection) && !this.#fits(connection.protocol, connection.remote)) return false;
     this.#reserve.delete(connection);
     this.add(connection);

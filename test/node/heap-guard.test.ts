@@ -12,7 +12,12 @@ function guarded(freedByRound) {
     return { collect, stop() {} };
   };
   const misses = [];
-  const closeLargest = (_, missed) => (misses.push(missed), (heap.rounds += 1), (heap.live -= freedByRound), [{ remote: 'client' }]);
+  const closeLargest = (_, missed) => (
+    misses.push(missed),
+    (heap.rounds += 1),
+    (heap.live -= freedByRound),
+    [{ remote: 'client' }]
+  );
   const ports = { clock, log: { log() {} }, host: { oldSpaceBytes: () => 1000, watchHeap } };
   memory.addCache(() => (heap.drops += 1));
   new HeapGuard({ ports, memory, clients: { closeLargest } }).start();

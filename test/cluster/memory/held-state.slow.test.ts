@@ -6,9 +6,9 @@ import { serveApi } from '../../rigs/http-api-rig.ts';
 
 const times = (count, make) => Array.from({ length: count }, (_, index) => make(index));
 
-async function open(nodes = 1) {
+async function open(nodes = 1, oldSpaceMiB = 48) {
   const cluster = new SimCluster({ seed: 1, nodes, settings: ['group.initial.rebalance.delay.ms=0'] });
-  for (const node of cluster.numbers()) cluster.machine(node).oldSpaceBytes = 48 << 20;
+  for (const node of cluster.numbers()) cluster.machine(node).oldSpaceBytes = oldSpaceMiB << 20;
   await cluster.startAll();
   const errors = [];
   const connect = (name, options = {}) =>
@@ -118,7 +118,9 @@ it('lowers the limit of topics while another node is full of connections, but no
   connections.add('others', 7 << 20);
   cluster.node(3).node.memory.locks.add('others', 1 << 20);
   await cluster.run(3000);
-  expect(await told(client.createTopic('new', { partitions: 50 }))).toMatch(/no memory for more topics .* on node 3/);
+  expect(await told(client.createTopic('new', { partitions: 50 }))).toMatch(
+    /no memory for more topics .* on node 3.*has lowered/,
+  );
   await run(jobs.send('x'));
   const [job] = await run(jobs.receive({ wait: '1s' }));
   await run(job.retry());
@@ -163,4 +165,74 @@ it('closes the connection that holds most, and no other', async () => {
   for (const queue of [many, few]) queue.work(() => new Promise(() => undefined), { prefetch: 500 });
   await cluster.run(2000);
   expect(clients.closeLargest().map(({ clientName }) => clientName)).toEqual(['leak']);
+});
+
+it('closes those that have sent most if the known holdings are small, and twice as many after each miss', async () => {
+  const { cluster, connect, clients, run } = await open();
+  const jobs = await run(connect('app').queue('jobs'));
+  jobs.work(() => undefined);
+  for (const leak of times(40, (index) => connect(`leak${index}`, { clientId: 'leak' })))
+    await run(leak.produce('t', 'x'.repeat(32_000)));
+  await cluster.run(1000);
+  const [first, second] = [clients.closeLargest(1 << 20, 0), clients.closeLargest(1 << 20, 2)];
+  expect(new Set([...first, ...second].map(({ clientName }) => clientName))).toEqual(new Set(['leak']));
+  expect(second.length).toBeGreaterThan(2 * first.length);
+});
+
+it('refuses `receive` during a shortage of heap, and keeps a running worker going', async () => {
+  const { cluster, connect, told, memory, run } = await open();
+  const [jobs, worked] = [await run(connect('app').queue('jobs')), []];
+  await run(jobs.receive());
+  await run(jobs.send('before'));
+  jobs.work(({ value }) => void worked.push(String(value)));
+  await cluster.run(1000);
+  memory.setHeapShort(true);
+  await run(jobs.send('during'));
+  expect(await told(jobs.receive())).toMatch(/no memory for more consumers .a node's heap is nearly full/);
+  await cluster.run(1000);
+  expect(worked).toEqual(['before', 'during']);
+});
+
+it('keeps only the start of a long client id', async () => {
+  const { connect, clients, run } = await open();
+  await run(connect('app', { clientId: 'x'.repeat(32_000) }).listTopics());
+  expect(Math.max(...clients.connections.list().map(({ clientName }) => clientName.length))).toBe(249);
+});
+
+it('serves the CLI and more health checks than the reserve has places', async () => {
+  const { connect, told, memory, fill, run } = await open();
+  const apps = times(70, (index) => connect(`app${index}`));
+  fill(memory.connections, 0);
+  for (const app of [...apps, ...apps]) expect(await run(app.health())).toMatchObject({ available: true });
+  for (const clientId of ['flotilla-cli', '__admin_client'])
+    expect(await told(connect(clientId, { clientId }).listTopics())).toBe('done');
+});
+
+it.each([[[1]], [[2, 3]]])('serves queue calls on another node while nodes %j refuse connections', async (full) => {
+  const { cluster, connect, fill, run } = await open(3);
+  const admin = connect('admin');
+  await run((await run(admin.queue('jobs', { partitions: 3 }))).sendBulk(times(50, () => ({ value: 'x' }))));
+  await run(admin.createTopic('events'));
+  for (const node of full) fill(cluster.node(node).node.memory.connections, 0);
+  for (const client of times(12, (index) => connect(`app${index}`))) {
+    const jobs = await run(client.queue('jobs'));
+    const [job] = await run(jobs.receive({ wait: '1s' }));
+    await run(job.ack());
+    await run(client.atomically((tx) => (tx.send(jobs, 'x'), tx.produce('events', 'x'))));
+  }
+});
+
+it.each([1, 4])('admits topics and groups on %i nodes after a leak of consumers', async (nodes) => {
+  const { cluster, connect, told, run } = await open(nodes, 96);
+  const client = connect('app');
+  await run(client.queue('jobs', { partitions: 300 }));
+  await cluster.run(3000);
+  for (const { node } of cluster.nodes()) {
+    const { consumers, connections } = node.memory;
+    connections.add('apps', 2 << 20);
+    consumers.add('leaks', consumers.limit() - consumers.bytes());
+  }
+  await cluster.run(3000);
+  expect(await told(client.createTopic('new', { partitions: 3 }))).toBe('done');
+  for (const { node } of cluster.nodes()) expect(node.coordinators.groups.memory.admits('g', 50_000, 'new')).toBe(true);
 });
