@@ -161,7 +161,8 @@ it('keeps nothing of a session that it has ended, while the client has not', () 
     const links = () => queryObjects(Link, { format: 'count' });
     const before = links();
     session.send({ kind: 'detach', handle: 99 });
-    await cluster.run(1000);
+    // Longer than the timeouts of calls to a leader, which can still refer to a closed consumer.
+    await cluster.run(60_000);
     expect(errorOf(session)).toMatch(/^amqp:session:unattached-handle/);
     expect(links()).toBeLessThanOrEqual(before - 2);
   }));
