@@ -7,7 +7,7 @@
 import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
 import type { BrokerLink } from '../broker-link.ts';
-import { ClientError, refusal } from '../client-error.ts';
+import { ClientError, refusal, untilNoMemory } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { CommitError } from './commit-error.ts';
@@ -114,8 +114,13 @@ export class CommitCall {
     const held = this.#request.acks.flatMap(({ isHeld }) => isHeld ?? []);
     const calls =
       held.length === 0 ? this.#kafka : new OutagePatience(this.#kafka, () => held.every((isHeld) => isHeld()));
+    const hasNoMemory = untilNoMemory();
+    // A commit that an earlier attempt may have applied goes on, to learn its outcome.
+    const givesUp = (error: ClientError): boolean => this.#doubt === null && hasNoMemory(error);
     try {
-      const result = await calls.within(this.#sessions.use((session) => calls.retry(() => this.#attempt(session))));
+      const result = await calls.within(
+        this.#sessions.use((session) => calls.retry(() => this.#attempt(session), undefined, givesUp)),
+      );
       if (result instanceof ClientError) throw result;
       return result;
     } catch (error) {

@@ -236,3 +236,26 @@ it.each([1, 4])('admits topics and groups on %i nodes after a leak of consumers'
   expect(await told(client.createTopic('new', { partitions: 3 }))).toBe('done');
   for (const { node } of cluster.nodes()) expect(node.coordinators.groups.memory.admits('g', 50_000, 'new')).toBe(true);
 });
+
+it('learns the outcome of a commit whose connection the backstop has closed', async () => {
+  const { cluster, connect, told, memory, clients, run } = await open();
+  const app = connect('app');
+  const jobs = await run(app.queue('jobs', { partitions: 1 }));
+  const commit = (value) => app.atomically((tx) => (tx.send(jobs, value), tx.produce('events', value)));
+  await run(commit('first'));
+  const received = () => clients.connections.list().reduce((sum, { bytesIn }) => sum + bytesIn, 0);
+  const [before, outcome] = [received(), Promise.allSettled([commit('second')])];
+  for (let ms = 0; ms < 100 && received() === before; ms += 1) await cluster.run(1);
+  memory.setHeapShort(true);
+  clients.closeLargest(Infinity, 5);
+  await cluster.run(2000);
+  memory.setHeapShort(false);
+  expect(await run(outcome)).toMatchObject([{ status: 'fulfilled' }]);
+  const messages = await run(jobs.receive({ max: 10, wait: '1s' }));
+  expect(messages.map(({ value }) => String(value))).toEqual(['first', 'second']);
+
+  memory.setHeapShort(true);
+  clients.closeLargest(Infinity, 5);
+  await cluster.run(100);
+  expect(await told(commit('third'))).toMatch(/no memory for more connections/);
+});
