@@ -75,7 +75,7 @@ export class HeapGuard {
     if (hasRisen) return this.#close(bytes);
     if (this.#phase === 'settling') return;
     const hasFreed = bytes < this.#baseline - FREED_SHARE * this.#limit;
-    if (this.#lastStep === 'closed' && hasFreed && bytes >= SHORT_SHARE * this.#limit) return this.#close(bytes);
+    if (this.#lastStep === 'closed' && hasFreed) return this.#close(bytes);
     if (this.#lastStep === 'refused' && bytes >= CRITICAL_SHARE * this.#limit) return this.#close(bytes);
     if (this.#lastStep === 'closed') this.#lastStep = hasFreed ? 'refused' : 'in-vain';
     const hasChanged = Math.abs(bytes - this.#judged) > FREED_SHARE * this.#limit;

@@ -45,7 +45,7 @@ it('refuses growth first, and closes nothing while the heap stays as it is', asy
 it('closes connections when the heap still rises, until there is room', async () => {
   const { heap, reach } = guarded(20);
   await reach(810);
-  expect([await reach(850), heap.live]).toEqual([[true, 3], 790]);
+  expect([await reach(850), heap.live]).toEqual([[false, 6], 730]);
 });
 
 it('stops closing connections when that frees nothing', async () => {
