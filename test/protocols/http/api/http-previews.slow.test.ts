@@ -440,16 +440,16 @@ it.each(['fail', 'bury', 'continue'])(
   (onFailure) =>
     withClient({}, async ({ cluster, client, run }) => {
       const { ok, preview } = apiOf(cluster);
-      const [parents, work] = await run([client.queue('parents'), client.queue('work')]);
+      const [parents, work] = await run([client.queue('parents'), client.queue('parts')]);
       await startWait(run, parents, work, [1], { onFailure });
       await run((await run(work.receive()))[0].ack({ result: 42 }));
       await cluster.run(3000);
-      expect(await preview('topics/work/delete')).toContain(
+      expect(await preview('topics/parts/delete')).toContain(
         onFailure === 'continue'
           ? 'lets 1 parent job in parents go on with a failed child'
           : 'fails 1 parent job in parents',
       );
-      await ok('DELETE /topics/work');
+      await ok('DELETE /topics/parts');
       const [job] = await run(parents.receive());
       const read = await run(outcomesOf(job).then(([{ cause }]) => cause, String));
       expect(read).toMatch(onFailure === 'continue' ? /^lost$/ : /the outcome of the child at index 0 is lost/);
@@ -489,9 +489,9 @@ it('counts what a way of counting, a compaction lag, forwarding or the deletion 
     ]);
     expect(await preview('topics/c/configs', { 'min.compaction.lag.ms': '8d' })).toEqual([]);
 
-    const [parents, work] = await run([client.queue('parents'), client.queue('work', { deadLetter: 'bury' })]);
+    const [parents, work] = await run([client.queue('parents'), client.queue('parts', { deadLetter: 'bury' })]);
     await startWait(run, parents, work, [1]);
-    expect(await preview('topics/work/configs', { 'queue.forward.topic': 'capped' })).toContain(
+    expect(await preview('topics/parts/configs', { 'queue.forward.topic': 'capped' })).toContain(
       'fails up to 1 parent job in parents',
     );
 
@@ -523,13 +523,13 @@ it.each([false, true])('warns of what an import deletes in the CLI (dry run: %s)
 it('does not take the jobs of a later queue for the parent or the origin of a job', () =>
   withClient({}, async ({ cluster, client, run }) => {
     const { ok } = apiOf(cluster);
-    const [parents, work] = await run([client.queue('parents'), client.queue('work')]);
+    const [parents, work] = await run([client.queue('parents'), client.queue('parts')]);
     await run(parents.send('failing'));
     await run((await run(parents.receive()))[0].reject());
     await startWait(run, parents, work, [1]);
     await cluster.run(3000);
     const links = async () => [
-      (await ok('GET /jobs/work/relatives?partition=0&offset=0')).parent,
+      (await ok('GET /jobs/parts/relatives?partition=0&offset=0')).parent,
       (await ok('GET /queues/parents.dlq/job?partition=0&offset=0')).origin,
     ];
     expect(await links()).toEqual([expect.stringMatching(/^parents:0:/), { id: 'parents:0:0', group: null }]);
