@@ -32,21 +32,21 @@ const VOLATILE_QUEUE = 'rabbitmq:volatile-queue';
 /** The terminus durability `unsettled-state`. */
 const DURABLE = 2;
 
-/** Qpid JMS makes the link names of one subscription unique by a suffix after a bar. A global one belongs to no client id. */
+/** Qpid JMS makes the link names of a shared subscription unique by a suffix after a bar. A global one belongs to no client id. */
 function subscriptionQueue(
   { containerId }: SessionContext,
   name: string,
-  isGlobal: boolean,
-  isDurable: boolean,
+  { isShared, isGlobal, isDurable }: Readonly<Record<'isShared' | 'isGlobal' | 'isDurable', boolean>>,
 ): string {
-  const [subscription = ''] = name.split('|', 1);
+  const [subscription = ''] = isShared || isGlobal ? name.split('|', 1) : [name];
   return durableQueueName(isGlobal ? '' : containerId, isDurable ? subscription : `${subscription}|volatile`);
 }
 
 /** An attach without a source resumes the durable subscription of its name. JMS unsubscribes by closing that link. */
 function existingSubscription(context: SessionContext, { name, desiredCapabilities }: Attach): Feed | Fault {
   const isGlobal = desiredCapabilities?.includes('global') === true || name.endsWith('|global');
-  const queue = subscriptionQueue(context, name, isGlobal, true);
+  const isShared = desiredCapabilities?.includes('shared') === true;
+  const queue = subscriptionQueue(context, name, { isShared, isGlobal, isDurable: true });
   const pattern = context.queues.patternOf(queue);
   if (pattern === null) return new Fault('not-found', `there is no durable subscription ${quoted(name)}`);
   const destination = { kind: 'topic', name: pattern } as const;
@@ -92,7 +92,7 @@ async function ofDestination(
   if (refusal !== null) return refusal;
   const filter = compileSqlFilter(selector ?? '', isNamed ? FILTER_LIMITS.bytes : FILTER_LIMITS.selectorBytes);
   if (filter.kind === 'invalid') return new Fault('invalid-field', `invalid selector: ${filter.reason}`);
-  const named = subscriptionQueue(context, name, has('global'), isDurable);
+  const named = subscriptionQueue(context, name, { isShared, isGlobal: has('global'), isDurable });
   const isNew = isNamed && context.queues.patternOf(named) === null;
   const found = await (isNamed
     ? context.queues.durable(named, destination.name, selector, !isDurable)

@@ -265,7 +265,8 @@ it('keeps a durable subscription through a detach, and ends it with a close', ()
     const sender = await session.sender(topic('news.eu'));
     expect((await sender.send(message('before'))).kind).toBe('accepted');
     const first = await session.receiver(durable, { name: 'mine' });
-    expect(errorOf(await session.receiver(durable, { name: 'mine|2' }))).toMatch(/^amqp:resource-locked/);
+    const shared = { ...durable, capabilities: ['topic', 'shared'] };
+    expect(errorOf(await session.receiver(shared, { name: 'mine|2' }))).toMatch(/^amqp:resource-locked/);
     await first.detach(false);
     await sender.send(message('meanwhile'));
     const second = await drain(session, durable, { name: 'mine' });
@@ -276,6 +277,18 @@ it('keeps a durable subscription through a detach, and ends it with a close', ()
     expect(found.reply.source.address).toBe('news.*');
     expect(await found.detach()).toBeNull();
     expect(errorOf(await lookUp())).toMatch(/^amqp:not-found/);
+  }));
+
+it('keeps apart durable subscriptions whose names differ only after a bar', () =>
+  scene({}, async ({ connect, drain }) => {
+    const session = (await connect(named('app'))).begin();
+    const subscribe = (name) => drain(session, topic(name, { durable: 2 }), { name: `orders|${name}` });
+    await (await subscribe('eu')).detach(false);
+    await (await session.sender(topic('eu'))).send(message('kept'));
+    await (await subscribe('us')).detach(false);
+    expect(bodiesOf(await subscribe('eu'))).toEqual(['kept']);
+    const found = await session.attach({ name: 'orders|us', isReceiver: true, target: { kind: 'target' } });
+    expect(found.reply.source.address).toBe('us');
   }));
 
 it('shares a subscription between nodes, and deletes one that is not durable with its last consumer', () =>
