@@ -7,6 +7,7 @@ import { topicOfQueue } from '../routing/index.ts';
 import type {
   BindingDeclaration,
   CommitResult,
+  QueueDeclaration,
   RoutedMessage,
   RoutedTransaction,
   RoutingResult,
@@ -76,11 +77,15 @@ export class ActiveMqQueues {
     configs: Readonly<Record<string, string>> = {},
     autoDelete = false,
   ): Promise<RoutingResult<unknown>> {
+    return this.#session.declareQueue(this.#declaration(name, configs, autoDelete));
+  }
+
+  #declaration(name: string, configs: Readonly<Record<string, string>>, autoDelete: boolean): QueueDeclaration {
     const deadLetters =
       name === DEAD_LETTER_QUEUE || this.#vhost !== '/'
         ? { 'queue.dead.letter': 'bury' }
         : { 'queue.dead.letter': 'topic', 'queue.dead.letter.topic': DEAD_LETTER_QUEUE };
-    return this.#session.declareQueue({
+    return {
       name,
       ifMissing: true,
       autoDelete,
@@ -92,7 +97,7 @@ export class ActiveMqQueues {
         'queue.overflow': 'reject',
         ...configs,
       },
-    });
+    };
   }
 
   /** Publishes to the queue, and by default creates it if it is missing. */
@@ -229,9 +234,12 @@ export class ActiveMqQueues {
       (each) =>
         each.routingKey === binding.routingKey && withoutDialect(each.arguments[FILTER]) === withoutDialect(selector),
     );
-    const deleted =
-      same !== undefined || existing.length === 0 ? null : await this.#session.deleteQueue(name, { ifUnused: true });
-    if (deleted?.kind === 'error') return deleted;
+    if (same === undefined && existing.length > 0) {
+      const deleted =
+        this.#session.checkReplacement(this.#declaration(name, {}, autoDelete)) ??
+        (await this.#session.deleteQueue(name, { ifUnused: true }));
+      if (deleted.kind === 'error') return deleted;
+    }
     const created = await this.replicated(name, {}, autoDelete);
     return created.kind === 'error' ? created : this.bind({ ...binding, ...(same && { arguments: same.arguments }) });
   }

@@ -114,6 +114,8 @@ export interface Session {
   checkExchange(name: string): RoutingResult;
   /** Null if the caller may read what a binding with this key would get. */
   checkSubscription(exchange: string, bindingKey: string): RoutingError | null;
+  /** Null if the caller could declare, bind and consume the queue after deleting the one that has its name. */
+  checkReplacement(queue: QueueDeclaration): RoutingError | null;
   /** Deleting or unbinding what is missing succeeds. */
   deleteExchange(name: string, options?: { readonly ifUnused?: boolean }): Promise<RoutingResult>;
   declareQueue(queue: QueueDeclaration): Promise<RoutingResult<QueueStatus>>;

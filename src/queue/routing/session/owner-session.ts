@@ -12,6 +12,7 @@ import type { OwnerParts } from '../parts.ts';
 import { Presence } from '../lifecycle/presence.ts';
 import {
   checkQueue,
+  checkReplacement,
   declareQueue,
   deleteQueue,
   explain,
@@ -73,6 +74,10 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   checkSubscription(source: string, routingKey: string): QueueError | null {
     const { context, access, vhost } = this.#parts;
     return deniedBinding(context, access, { vhost, source, routingKey });
+  }
+
+  checkReplacement(queue: api.QueueDeclaration): RoutingError | null {
+    return checkReplacement(this.#parts, queue);
   }
 
   deleteExchange(name: string, { ifUnused = false } = {}): Promise<RoutingResult> {

@@ -263,6 +263,16 @@ function entryOf(parts: OwnerParts, name: string, declaration: QueueDeclaration)
   return { ...entry, configs: { ...configs, ...added } };
 }
 
+export function checkReplacement(parts: OwnerParts, declaration: QueueDeclaration): RoutingError | null {
+  const entry = entryOf(parts, declaration.name, declaration);
+  return (
+    refuseAccess(parts, entry.name, 'read') ??
+    refuseAccess(parts, entry.name, 'bind') ??
+    deniedCreation(parts.access, entry.topic) ??
+    deniedDeadLettering(parts, entry, false)
+  );
+}
+
 export async function declareQueue(
   parts: OwnerParts,
   declaration: QueueDeclaration,

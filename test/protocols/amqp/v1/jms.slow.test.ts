@@ -187,6 +187,30 @@ it('leaves subscriptions as they were when it refuses a link', () =>
     expect(subscriptions()).toEqual(['old']);
   }));
 
+it.for(['read', 'write', 'create'])(
+  'keeps a durable subscription whose replacement lacks the right to %s',
+  (operation) =>
+    scene({ settings: ['authorizer=true'] }, async ({ connect, rig, pause }) => {
+      const acl = { resourceType: 'topic', name: '*', pattern: 'literal', principal: 'User:ANONYMOUS', host: '*' };
+      const add = async (more) => {
+        await rig
+          .node(1)
+          .commands()
+          .submit({ kind: 'create-acls', acls: [{ ...acl, ...more }] }, 5000);
+        await pause();
+      };
+      await add({ operation: 'all', permission: 'allow' });
+      const session = (await connect(named('app'))).begin();
+      await (await session.receiver(topic('old', { durable: 2 }), { name: 'mine' })).detach(false);
+      await (await session.sender(topic('old'))).send(message('kept'));
+      await add({ name: 'stomp-durable.app.mine', operation, permission: 'deny' });
+      const refused = await session.receiver(topic('new', { durable: 2 }), { name: 'mine' });
+      expect(errorOf(refused)).toMatch(/^amqp:unauthorized-access/);
+      const request = await management(session);
+      expect((await request('GET', '/queues/stomp-durable.app.mine', map({}))).body.message_count).toBe(1);
+    }),
+);
+
 it('reports the options that have no effect', () =>
   scene({}, async ({ connect, rig }) => {
     const session = (await connect()).begin();
