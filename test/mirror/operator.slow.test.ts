@@ -101,9 +101,13 @@ it('refuses to delete a copy that would return at once, and warns of one that re
   expect(await notesOf('excluded')).toEqual([]);
   await serveApi(rig.source.cluster).ok('DELETE /topics/failed');
   await rig.failure('failed');
+  const loss = 'loses the records that the source no longer has';
+  expect((await api.ok('POST /preview/topics/failed/delete')).effects).toContainEqual(
+    expect.objectContaining({ indirect: true, text: `${loss}: mirror m copies failed again if the source has it` }),
+  );
   expect((await api.ok('DELETE /topics/failed')).warning).toBe('mirror m copies failed again if the source has it');
   await run(switchMirror, 'pause', 'm');
-  expect(await notesOf('t')).toEqual([[expect.stringContaining('mirror m copies t again when it is resumed')]]);
+  expect(await notesOf('t')).toEqual([[expect.stringContaining(`${loss}: mirror m copies t again when it is resumed, if the source has it`)]]);
 
   await run(switchMirror, 'resume', 'm');
   await rig.run(20_000);

@@ -31,7 +31,7 @@ export function copyDeletion(
 ): { readonly kind: 'allowed' | 'refused'; readonly text: string } | null {
   if (mirror.phase === 'forcing') return null;
   const again = `mirror ${mirror.name} copies ${topic} again`;
-  if (mirror.phase === 'paused') return { kind: 'allowed', text: `${again} when it is resumed` };
+  if (mirror.phase === 'paused') return { kind: 'allowed', text: `${again} when it is resumed, if the source has it` };
   const entry = mirror.topics.get(topic);
   if (entry !== undefined && mirrorErrorOf(entry) !== null)
     return { kind: 'allowed', text: `${again} if the source has it` };

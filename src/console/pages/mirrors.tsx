@@ -163,7 +163,7 @@ function Actions(status: Status): VNode {
       {state !== 'promoted' && (
         <Action label="Promote" needs="administer" primary submit="Promote it" onSubmit={promote}>
           <p>
-            At lag 0, copying ends for good and the topics become writable. Stop the source's clients first: it is not
+            At lag 0, copying ends for good and the topics become writable. Their own retention begins, and deletes what is beyond it. Stop the source's clients first: it is not
             fenced.
           </p>
           <label class="toggle">
@@ -184,7 +184,7 @@ function Actions(status: Status): VNode {
       >
         <p>
           {state === 'promoted'
-            ? 'Its topics stay.'
+            ? 'Its topics stay. After a failover, run flotilla mirror rescue first: it needs this mirror to save the records that only the source has.'
             : 'This also deletes its read-only topics here. To keep them, promote it first.'}
         </p>
       </Action>
