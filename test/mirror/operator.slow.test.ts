@@ -107,7 +107,9 @@ it('refuses to delete a copy that would return at once, and warns of one that re
   );
   expect((await api.ok('DELETE /topics/failed')).warning).toBe('mirror m copies failed again if the source has it');
   await run(switchMirror, 'pause', 'm');
-  expect(await notesOf('t')).toEqual([[expect.stringContaining(`${loss}: mirror m copies t again when it is resumed, if the source has it`)]]);
+  expect(await notesOf('t')).toEqual([
+    [expect.stringContaining(`${loss}: mirror m copies t again when it is resumed, if the source has it`)],
+  ]);
 
   await run(switchMirror, 'resume', 'm');
   await rig.run(20_000);

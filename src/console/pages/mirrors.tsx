@@ -163,8 +163,8 @@ function Actions(status: Status): VNode {
       {state !== 'promoted' && (
         <Action label="Promote" needs="administer" primary submit="Promote it" onSubmit={promote}>
           <p>
-            At lag 0, copying ends for good and the topics become writable. Their own retention begins, and deletes what is beyond it. Stop the source's clients first: it is not
-            fenced.
+            At lag 0, copying ends for good and the topics become writable. Their own retention begins, and deletes what
+            is beyond it. Stop the source's clients first: it is not fenced.
           </p>
           <label class="toggle">
             <input type="checkbox" name="force" />

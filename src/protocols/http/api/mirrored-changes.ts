@@ -15,10 +15,13 @@ export async function refuseMirroredGroup(
   group: string,
   topics: readonly string[],
 ): Promise<'not-copied' | 'unknown'> {
-  const { topicsByName, featureLevel } = node.image();
+  const { topicsByName, featureLevel, mirrors } = node.image();
   const owners = topics.flatMap((topic) => topicsByName.get(topic)?.importing ?? []);
   const controller = featureLevel < FeatureLevel.V10 ? null : node.metadataLeader;
   for (const mirror of new Set(owners.flatMap(({ kind, name }) => (kind === 'mirror' ? name : [])))) {
+    // The controller goes by its last pass, which may be older than the pattern: a paused mirror makes none.
+    const pattern = mirrors.get(mirror)?.settings.groupPattern;
+    if (pattern !== undefined && (await node.options.ports.patterns.compile(pattern))?.(group) === false) continue;
     const result = controller === null ? null : await node.rpc.call(controller, COPIES_GROUP, { mirror, group });
     if (result?.kind !== 'ok') return 'unknown';
     if (!result.value) continue;

@@ -8,7 +8,7 @@ import { aclAdd } from '../../../../src/cli/commands/acl.ts';
 import { changeConfig } from '../../../../src/cli/commands/config-change.ts';
 import { closeConnections } from '../../../../src/cli/commands/connection.ts';
 import { importDefinitions } from '../../../../src/cli/commands/definitions.ts';
-import { deleteMirror } from '../../../../src/cli/commands/mirror.ts';
+import { deleteMirror, setMirror } from '../../../../src/cli/commands/mirror.ts';
 import { seekGroup } from '../../../../src/cli/commands/group-offsets.ts';
 import { deleteQueue, purgeQueue, subscribeGroup } from '../../../../src/cli/commands/queue.ts';
 import { alterTopic } from '../../../../src/cli/commands/topic.ts';
@@ -326,6 +326,12 @@ it('refuses to change a group that a mirror copies, and no other', async () => {
   expect((await command(cluster, api, deleteMirror, 'm', { deleteTopics: true, dryRun: true })).text).toContain(
     '2 offsets of t',
   );
+  await api.ok('POST /mirrors/m/pause');
+  const options = { from: rig.source.cluster.bootstrap().join(), topics: 't' };
+  await command(cluster, api, setMirror, 'update', 'm', { ...options, groups: 'other' });
+  await api.ok('POST /groups/copied/offsets', reset);
+  await command(cluster, api, setMirror, 'update', 'm', options);
+  expect(await api.send('POST /groups/copied/offsets', reset)).toMatchObject(refusal);
   await api.ok('POST /mirrors/m/promote', {});
   await cluster.run(20_000);
   await api.ok('POST /groups/copied/offsets', reset);

@@ -137,7 +137,8 @@ const OF_TOPICS = [
       Effects.of(call, async (effects) => {
         const topic = topicOf(call);
         const warning = await refuseMirroredDeletion(call, topic);
-        if (warning !== null) effects.indirect('warning', topic.name, null, `loses the records that the source no longer has: ${warning}`);
+        if (warning !== null)
+          effects.indirect('warning', topic.name, null, `loses the records that the source no longer has: ${warning}`);
         await deletionEffects(effects, [topic]);
       }),
   }),
