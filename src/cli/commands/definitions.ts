@@ -96,7 +96,7 @@ export async function importDefinitions(
   const body = previewBody(file.text, { acls, vhost });
   try {
     // A dry run has its own output, so it gets the same warnings as the import.
-    await (body === null ? apply() : previewed(context, { path: ['definitions'], body }, apply));
+    await (body === null ? apply() : previewed(context, { path: ['definitions'], query: { parameters }, body }, apply));
     return exitCode;
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== EXIT.data) throw error;

@@ -105,7 +105,7 @@ async function remove(
     await context.access.api('DELETE', apiPath([kind, name], query));
     await report(context, `deleted ${noun} ${name}`, { name, vhost: query['vhost'] });
   };
-  await (kind === 'exchanges' ? change() : previewed(context, { path: [kind, name, 'delete'], query }, change));
+  await previewed(context, { path: [kind, name, 'delete'], query }, change);
 }
 
 export function listVhosts(context: CliContext): Promise<void> {
@@ -204,7 +204,10 @@ export async function changeBinding(
   if (verb === 'delete' && !(await fetchAll(context, 'bindings', { vhost, source, destination })).some(isIt))
     throw new CliError(EXIT.data, `there is no ${text} and these arguments`, 'see `flotilla binding list`');
   const path = apiPath(verb === 'create' ? ['bindings'] : ['bindings', 'delete'], { vhost });
-  await post(context, path, binding, `${verb}d the ${text}`, { vhost });
+  const change = (): Promise<void> => post(context, path, binding, `${verb}d the ${text}`, { vhost });
+  await (verb === 'create'
+    ? change()
+    : previewed(context, { path: ['bindings', 'delete'], query: { vhost }, body: binding }, change));
 }
 
 export function listPolicies(context: CliContext, { vhost }: InVhost): Promise<void> {

@@ -103,7 +103,9 @@ function Import(): VNode {
     } = await send<Api<'Imported'>>(apiUrl(['definitions'], { ...query, dryRun: true }), options);
     const isRefused = allOrNothing === true && results.some(({ error }) => error !== null);
     const changed = fields('withoutAcls') === '' ? body : { ...(body as object), acls: undefined };
-    const effects = isRefused ? null : await readPreview({ path: ['definitions'], body: changed });
+    const effects = isRefused
+      ? null
+      : await readPreview({ path: ['definitions'], query: { parameters: query.parameters }, body: changed });
     return {
       view: (
         <>

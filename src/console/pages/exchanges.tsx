@@ -44,14 +44,15 @@ function Delete({
   of,
   what,
   warning,
+  needs = 'administer',
   effects,
   run,
 }: {
   of?: { readonly instance: string };
   what: string;
   warning: string;
-  /** Policies and virtual hosts have them, and only an administrator deletes those. */
-  effects?: PreviewRequest;
+  needs?: 'administer' | 'change-routing';
+  effects: PreviewRequest;
   run: (send: Send) => Promise<unknown>;
 }): VNode {
   return (
@@ -60,7 +61,7 @@ function Delete({
         label="Delete"
         title={`Delete ${what}`}
         submit="Delete"
-        needs={effects === undefined ? 'change-routing' : 'administer'}
+        needs={needs}
         effects={effects}
         danger
         onSubmit={(_, send) => run(send).then(() => `Deleted ${what}`)}
@@ -108,13 +109,15 @@ const COLUMNS: { readonly [Tab in keyof Rows]: readonly Column<Rows[Tab]>[] } = 
     { title: 'Arguments', kind: 'wide', cell: (row) => <Pairs of={row.arguments} /> },
     {
       title: 'Actions',
-      cell: ({ vhost, name, internal, instance, bindings }) => (
+      cell: ({ vhost, name, internal, instance }) => (
         <div class="actions">
           {!/^(amq\.|$)/.test(name) && (
             <Delete
               of={{ instance }}
               what={`exchange ${name}`}
-              warning={`This also deletes its ${counted(bindings, 'binding')}. Its publishers are refused from then on.`}
+              warning="Its publishers are refused from then on."
+              needs="change-routing"
+              effects={{ path: ['exchanges', name, 'delete'], query: { vhost } }}
               run={remove('exchanges', name, vhost)}
             />
           )}
@@ -136,6 +139,8 @@ const COLUMNS: { readonly [Tab in keyof Rows]: readonly Column<Rows[Tab]>[] } = 
         <Delete
           what={`the binding from ${body.source} to ${body.destination}`}
           warning="Messages that only this binding routes are dropped from then on. Those that are already queued stay."
+          needs="change-routing"
+          effects={{ path: ['bindings', 'delete'], query: { vhost }, body }}
           run={(send) => send(apiUrl(['bindings', 'delete'], { vhost }), { method: 'POST', body })}
         />
       ),

@@ -11,6 +11,7 @@ import { importDefinitions } from '../../../../src/cli/commands/definitions.ts';
 import { deleteMirror, setMirror } from '../../../../src/cli/commands/mirror.ts';
 import { seekGroup } from '../../../../src/cli/commands/group-offsets.ts';
 import { deleteQueue, purgeQueue, subscribeGroup } from '../../../../src/cli/commands/queue.ts';
+import { deleteExchange } from '../../../../src/cli/commands/routing.ts';
 import { alterTopic } from '../../../../src/cli/commands/topic.ts';
 import { openClient, passwordLogin } from '../../../../src/client/index.ts';
 import { NodeCrypto } from '../../../../src/platform/runtime/index.ts';
@@ -543,3 +544,71 @@ it('does not take the jobs of a later queue for the parent or the origin of a jo
     await ok('POST /queues', { name: 'parents' });
     expect(await links()).toEqual([null, { id: 'parents:0:0', group: null, deleted: true }]);
   }));
+
+it("counts what an import's operator policies and overrides drop", () =>
+  withClient({}, async ({ cluster }) => {
+    const { ok, preview, counts } = apiOf(cluster);
+    await ok('POST /definitions', { queues: [{ name: 'mail' }] });
+    await ok('POST /exchanges/amq.default/messages?routingKey=mail', values(5));
+    const drops = ['drops up to 4 messages of mail, which exceed the limit'];
+    const queue = { name: 'mail', configs: { 'queue.max.length': '1' }, overridden: { 'queue.max.length': null } };
+    expect(await preview('definitions', { queues: [queue] })).toEqual(drops);
+    const cap = {
+      component: 'operator_policy',
+      name: 'cap',
+      value: { pattern: '^mail', definition: { 'max-length': 1 } },
+    };
+    const file = { queues: [], parameters: [{ ...cap, name: 'faulty', value: { pattern: 7 } }, cap] };
+    expect(await preview('definitions', file)).toEqual([]);
+    expect(await preview('definitions?parameters=true', file)).toEqual(drops);
+    expect(await preview('definitions', { ...file, version: 1 })).toEqual(drops);
+    await ok('POST /definitions?parameters=true', file);
+    await cluster.run(5000);
+    expect((await counts('mail')).accounting).toMatchObject({ dropped: 4, pending: 1 });
+  }));
+
+it('names what goes with an exchange, a binding or a bound queue, to those who may describe it', async () => {
+  const cluster = await SaslCluster.start();
+  const api = apiOf(cluster, as('admin'));
+  const { ok, send, preview } = api;
+  await ok('POST /definitions', {
+    exchanges: [
+      { name: 'front', type: 'fanout', auto_delete: true },
+      { name: 'feed', type: 'fanout', auto_delete: true },
+      { name: 'back', type: 'fanout' },
+      { name: 'orders', type: 'direct', arguments: { 'alternate-exchange': 'back' } },
+      { name: 'later', type: 'x-delayed-message', arguments: { 'x-delayed-type': 'direct' } },
+    ],
+    queues: [{ name: 'work', arguments: { 'x-dead-letter-exchange': 'back' } }],
+    bindings: [
+      { source: 'front', destination: 'back', destination_type: 'exchange' },
+      { source: 'feed', destination: 'work' },
+    ],
+  });
+  const cascade = (name) => `deletes exchange ${name}, which is auto-delete and loses its last binding`;
+  const binding = { source: 'front', destination: 'back', destinationType: 'exchange' };
+  expect(await preview('bindings/delete', binding)).toEqual(['deletes 1 binding', cascade('front')]);
+  expect(await preview('bindings/delete', { source: 'feed', destination: 'work' })).toContain(cascade('feed'));
+  expect(await preview('bindings/delete', { ...binding, routingKey: 'other' })).toEqual([]);
+  expect(await preview('topics/work/delete')).toContain(cascade('feed'));
+  expect(await preview('exchanges/later/delete')).toEqual(['drops all messages that exchange later still delays']);
+  expect((await send('POST /preview/exchanges/front/delete?ifUnused=true')).status).toBe(409);
+  const indirect = [
+    cascade('front'),
+    'leaves exchange orders without its alternate exchange, so what it cannot route is dropped',
+    'leaves work without its dead-letter exchange, so its dead letters are dropped',
+  ];
+  expect(await preview('exchanges/back/delete')).toEqual(['deletes 1 binding', ...indirect]);
+
+  await ok('POST /acls', acl('describe', 'cluster', 'kafka-cluster'));
+  expect((await send('POST /preview/exchanges/back/delete', undefined, as('alice'))).status).toBe(403);
+  expect((await send('POST /preview/bindings/delete', binding, as('alice'))).status).toBe(403);
+  await ok('POST /acls', acl('delete', 'topic', 'exchange:back'));
+  const hidden = await ok('POST /preview/exchanges/back/delete', undefined, as('alice'));
+  expect(hidden.effects).toHaveLength(4);
+  expect(JSON.stringify(hidden)).not.toMatch(/front|orders|work/);
+
+  const { notes } = await command(cluster, api, deleteExchange, 'back', {});
+  expect(notes).toEqual(expect.arrayContaining(indirect.map((text) => `flotilla: warning: this ${text}`)));
+  expect((await ok('GET /exchanges?search=front')).total).toBe(0);
+});

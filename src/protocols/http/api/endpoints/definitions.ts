@@ -206,18 +206,21 @@ function aclStep(call: ImportCall, acl: Acl): Step {
   return { ...step, action: 'create', error, apply: () => failureOf(createAcl(call, acl)) };
 }
 
+/** The parameters in RabbitMQ's files are set only on request, because an operator policy can drop messages. */
+export function setsParameters({ query, body }: ApiCall<{ readonly parameters: boolean }, File>): boolean {
+  return query.parameters || body.version !== undefined;
+}
+
 async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
   const { clusterConfigs, topics = [], groups = [], acls: entries = [] } = call.body;
   const image = call.node.image();
-  // The parameters in RabbitMQ's files are set only on request, because an operator policy can drop messages.
-  const setsParameters = call.query.parameters || call.body.version !== undefined;
   // Cluster configs are the defaults of topics, and deny rules must be in force before the rules that they limit.
   return [
     clusterConfigs === undefined
       ? []
       : [configStep(call, ['cluster', CLUSTER_RESOURCE], image.clusterConfigs, clusterConfigs)],
     topics.map((topic) => layeredTopicStep(call, topic)),
-    ...new RoutingImport(call, call.body, call.query.vhost).stages(setsParameters),
+    ...new RoutingImport(call, call.body, call.query.vhost).stages(setsParameters(call)),
     groups.map(({ name, configs }) => configStep(call, ['group', name], image.groupConfigs.get(name), configs)),
     (call.body.subscriptions ?? []).map((subscription) => subscriptionStep(call, subscription)),
     await scheduleSteps(call, call.body.schedules),

@@ -4,15 +4,17 @@ import type { Static } from 'typebox';
 import { nodeId } from '../../../../../raft/index.ts';
 import { AdminClient, GroupAdmin, messageId } from '../../../../client/index.ts';
 import type { ResourceName } from '../../../../client/index.ts';
+import { judgeRouting } from '../../../../cluster/controller/index.ts';
 import {
   invalidClusterConfig,
   invalidGroupConfig,
   invalidTopicConfig,
   queueMode,
 } from '../../../../cluster/metadata/index.ts';
-import { DEFAULT_VHOST } from '../../../../cluster/metadata/routing/index.ts';
+import { DEFAULT_VHOST, invalidChange } from '../../../../cluster/metadata/routing/index.ts';
 import { isFinishedState, PURGED_STATES } from '../../../../message/index.ts';
 import type { OperationName } from '../../../../queue/operations/index.ts';
+import { exchangeResource, topicOfQueue } from '../../../../queue/routing/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import { onCluster, onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
@@ -32,13 +34,18 @@ import type { Changes, PolicyChange } from '../previews/configs.ts';
 import { deletionEffects, erasureEffects, finishedEffects, purgeEffects, unfinishedOf } from '../previews/deletions.ts';
 import { counted, Effects } from '../previews/effects.ts';
 import { relativesOfJob } from '../previews/relatives.ts';
+import { removalEffects } from '../previews/routing.ts';
 import { aclEffects, userEffects } from '../previews/access.ts';
 import { queuesOf, requireQueue } from '../queue-calls.ts';
 import { argumentsOf } from '../routing-calls.ts';
 import * as schemas from '../schemas/index.ts';
 import { ConfigChanges, Duration, input, Name, oneOf, SubscriptionGroup } from '../schemas/index.ts';
+import { setsParameters } from './definitions.ts';
 import { activeMembers, onGroup } from './groups.ts';
+import { splitLayers } from './layer-definitions.ts';
 import { milliseconds } from './messages.ts';
+import { parameterItems } from './parameter-definitions.ts';
+import { missingPermission } from './routing-definitions.ts';
 import { topicOf } from './topics.ts';
 
 const PREVIEW = { method: 'POST', changesNothing: true, returns: schemas.Preview } as const;
@@ -88,16 +95,31 @@ async function checkMirrors(effects: Effects, topics: readonly string[]): Promis
 }
 
 /** Items that are invalid are left out: the dry run or the import itself refuses them. */
-function importEffects(effects: Effects, file: Static<typeof schemas.Definitions>): Promise<unknown> {
-  const { topicsByName } = effects.call.node.image();
+function importEffects(
+  effects: Effects,
+  file: Static<typeof schemas.Definitions>,
+  withParameters: boolean,
+): Promise<unknown> {
+  const { topicsByName, routing } = effects.call.node.image();
+  const defaultVhost = file.original_vhost_name ?? DEFAULT_VHOST;
   const items = [
     ...(file.topics ?? []).map((each) => ({ ...each, topic: each.name, group: '' })),
     ...(file.subscriptions ?? []),
+    // Of a queue that exists, an import changes only the overrides.
+    ...(file.queues ?? []).flatMap(({ vhost = defaultVhost, name, configs = {}, overridden }) => {
+      if (overridden === undefined) return [];
+      const topic = topicOfQueue(effects.call.node.security.crypto, vhost, name);
+      return { topic, group: '', configs: splitLayers(configs, overridden).overrides };
+    }),
   ];
   const ofCluster = changesOf(file.clusterConfigs);
-  const policies = (file.policies ?? []).map(({ vhost = file.original_vhost_name ?? DEFAULT_VHOST, ...policy }) =>
+  const policies = (file.policies ?? []).map(({ vhost = defaultVhost, ...policy }) =>
     policyChange(vhost, { ...policy, applyTo: policy['apply-to'] ?? 'all' }),
   );
+  const operatorPolicies = (): PolicyChange[] =>
+    (withParameters ? parameterItems(routing, file, defaultVhost) : []).flatMap(({ change }) =>
+      typeof change !== 'string' && change.kind === 'set-policy' && invalidChange(change) === null ? change : [],
+    );
   return Promise.all([
     effects.each('item', items, async ({ topic: name, group, configs }) => {
       const [topic, changes] = [topicsByName.get(name), changesOf(configs)];
@@ -121,7 +143,9 @@ function importEffects(effects: Effects, file: Static<typeof schemas.Definitions
     }),
     effects.call.allows('alter', 'cluster', CLUSTER_RESOURCE) &&
       Promise.all([
-        effects.part('the effects of the policies', null, () => policyEffects(effects, policies)),
+        effects.part('the effects of the policies', null, () =>
+          policyEffects(effects, [...policies, ...operatorPolicies()]),
+        ),
         aclEffects(effects, file.acls ?? [], []),
       ]),
   ]);
@@ -139,7 +163,10 @@ const OF_TOPICS = [
         const warning = await refuseMirroredDeletion(call, topic);
         if (warning !== null)
           effects.indirect('warning', topic.name, null, `loses the records that the source no longer has: ${warning}`);
-        await deletionEffects(effects, [topic]);
+        await Promise.all([
+          deletionEffects(effects, [topic]),
+          removalEffects(effects, { kind: 'delete-queue', topic: topic.name }),
+        ]);
       }),
   }),
   endpoint({
@@ -311,6 +338,59 @@ const OF_GROUPS = [
   }),
 ];
 
+const OF_ROUTING = [
+  endpoint({
+    ...PREVIEW,
+    path: '/preview/exchanges/:exchange/delete',
+    summary: 'Preview the deletion of an exchange',
+    requires: onCluster('describe'),
+    needs: 'what the change needs',
+    query: input({
+      vhost: schemas.Vhost,
+      ifUnused: Type.Boolean({ default: false, description: 'As for the deletion.' }),
+    }),
+    handle: (call) =>
+      Effects.of(call, async (effects) => {
+        const [{ vhost, ifUnused }, name] = [call.query, call.param('exchange')];
+        const resource = exchangeResource(call.node.security.crypto, vhost, name);
+        if (!call.allows('delete', 'topic', resource))
+          throw new ApiError(403, `access denied: it needs delete on topic ${resource}`);
+        await call.node.routing.syncTable();
+        const change = { kind: 'delete-exchange', vhost, name } as const;
+        const verdict = judgeRouting(call.node.image(), { kind: 'change-routing', change, ifUnused });
+        if (typeof verdict !== 'string') throw new ApiError(409, verdict.message);
+        await removalEffects(effects, change);
+      }),
+  }),
+  endpoint({
+    ...PREVIEW,
+    path: '/preview/bindings/delete',
+    summary: 'Preview the deletion of a binding',
+    requires: onCluster('describe'),
+    needs: 'what the change needs',
+    query: input({ vhost: schemas.Vhost }),
+    body: schemas.NewBinding,
+    handle: (call) =>
+      Effects.of(call, async (effects) => {
+        const [{ vhost }, { source, destination, destinationType, routingKey = '' }] = [call.query, call.body];
+        const topic =
+          destinationType === 'exchange' ? null : topicOfQueue(call.node.security.crypto, vhost, destination);
+        const binding = {
+          vhost,
+          source,
+          destination,
+          topic,
+          routingKey,
+          arguments: argumentsOf('arguments', call.body.arguments),
+        };
+        const missing = missingPermission(call, { kind: 'bind', binding });
+        if (missing !== null) throw new ApiError(403, `access denied: it needs ${missing}`);
+        await call.node.routing.syncTable();
+        await removalEffects(effects, { kind: 'unbind', binding });
+      }),
+  }),
+];
+
 const OF_CLUSTER = [
   endpoint({
     ...ADMINISTERS,
@@ -374,9 +454,10 @@ const OF_CLUSTER = [
     path: '/preview/definitions',
     summary: 'Preview what the configs, policies and ACLs of an import do to existing topics',
     requires: onCluster('describe'),
+    query: input({ parameters: Type.Boolean({ default: false, description: 'As for the import.' }) }),
     body: schemas.Definitions,
-    handle: (call) => Effects.of(call, (effects) => importEffects(effects, call.body)),
+    handle: (call) => Effects.of(call, (effects) => importEffects(effects, call.body, setsParameters(call))),
   }),
 ];
 
-export const PREVIEW_ENDPOINTS = [...OF_TOPICS, ...OF_QUEUES, ...OF_GROUPS, ...OF_CLUSTER];
+export const PREVIEW_ENDPOINTS = [...OF_TOPICS, ...OF_QUEUES, ...OF_GROUPS, ...OF_ROUTING, ...OF_CLUSTER];

@@ -92,7 +92,7 @@ export function exportRouting(call: ApiCall): Pick<File, Section | 'parameters' 
 }
 
 /** Routing decides when the change is applied. Asking first keeps a denial from stopping an import halfway. */
-function missingPermission({ node, allows }: ApiCall, change: RoutingChange): string | null {
+export function missingPermission({ node, allows }: ApiCall, change: RoutingChange): string | null {
   const exchange = (vhost: string, name: string): string => exchangeResource(node.security.crypto, vhost, name);
   const lacks = (operation: Operation, name: string): string | null =>
     allows(operation, 'topic', name) || (operation === 'create' && allows('create', 'cluster', CLUSTER_RESOURCE))
