@@ -192,8 +192,17 @@ export class ActiveMqQueues {
 
   /** The topic or pattern of a named subscription. Null if there is no such subscription. */
   patternOf(queue: string): string | null {
+    return this.#topicBindings(queue)[0]?.routingKey.replace(/(^|\.)#$/, '$1>') ?? null;
+  }
+
+  /** The selector of a named subscription, as a client writes it. Null if it has none. */
+  selectorOf(queue: string): string | null {
+    return withoutDialect(this.#topicBindings(queue)[0]?.arguments[FILTER]);
+  }
+
+  #topicBindings(queue: string): Pick<Required<BindingDeclaration>, 'routingKey' | 'arguments'>[] {
     const bindings = this.#node.image().routing.byDestination.get(this.topicOf(queue))?.values() ?? [];
-    return [...bindings].find(({ source }) => source === TOPIC_EXCHANGE)?.routingKey.replace(/(^|\.)#$/, '$1>') ?? null;
+    return [...bindings].filter(({ source }) => source === TOPIC_EXCHANGE);
   }
 
   /** The temporary queue of a subscription that is not durable. That of a temporary topic has only the limit that its client sets. */
@@ -228,8 +237,7 @@ export class ActiveMqQueues {
     // A refused subscription must neither discard the old one nor leave a queue behind.
     const denial = this.#session.checkSubscription(TOPIC_EXCHANGE, binding.routingKey);
     if (denial !== null) return denial;
-    const bindings = this.#node.image().routing.byDestination.get(this.topicOf(name))?.values() ?? [];
-    const existing = [...bindings].filter(({ source }) => source === TOPIC_EXCHANGE);
+    const existing = this.#topicBindings(name);
     const same = existing.find(
       (each) =>
         each.routingKey === binding.routingKey && withoutDialect(each.arguments[FILTER]) === withoutDialect(selector),

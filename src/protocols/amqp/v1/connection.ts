@@ -44,6 +44,7 @@ import { Output } from './output.ts';
 import { UnfinishedBytes } from './partial-message.ts';
 import { credentialsOf, mechanismsOf } from './sasl.ts';
 import { AmqpSession } from './session.ts';
+import { channelOfTxn, txnIdOf } from './transactions.ts';
 
 const CHANNEL_MAX = 2047;
 const FRAME_BYTES_MAX = 131_072;
@@ -128,7 +129,7 @@ class Amqp1Connection implements Session<Frame> {
     else if (session === undefined)
       this.#fail(new Fault('illegal-state', `${body.kind} on channel ${channel}, which has no session`));
     else if (body.kind === 'end') this.#onEnd(channel, session);
-    else session.receive(frame);
+    else this.#dispatch(session, frame);
     return true;
   }
 
@@ -221,6 +222,16 @@ class Amqp1Connection implements Session<Frame> {
       this.#pauses -= 1;
       this.#connection.advance();
     });
+  }
+
+  #dispatch(session: AmqpSession, frame: Frame): void {
+    const { body } = frame;
+    const txnId = body.kind === 'transfer' || body.kind === 'disposition' ? txnIdOf(body.state) : null;
+    if (txnId !== null) {
+      const declarer = this.#own.get(channelOfTxn(txnId));
+      if (declarer !== session) declarer?.onForeignUse(txnId);
+    }
+    session.receive(frame);
   }
 
   #admits(admission: Admission, { body, payload }: Frame, session: AmqpSession | undefined): boolean {

@@ -4,7 +4,7 @@ import type { StreamOptions } from '../../../queue/routing/index.ts';
 import { AmqpError } from '../codec/amqp-error.ts';
 import type { Field } from '../codec/field-table.ts';
 import { FILTER_ARGUMENT, filterOf, OFFSET_ARGUMENT, startOf, UNFILTERED_ARGUMENT } from '../stream-options.ts';
-import { Fault, numberOf, textOf, typedOf } from './codec/values.ts';
+import { Fault, numberOf, symbol, textOf, typedOf } from './codec/values.ts';
 import type { Fields, Value } from './codec/values.ts';
 import { quoted, unsupported } from './faults.ts';
 import { fieldOf } from './field-values.ts';
@@ -37,6 +37,9 @@ const ALIASES: ReadonlyMap<number | string, string> = new Map<number | string, s
   ['jms-selector', SELECTOR],
   ['no-local', NO_LOCAL],
 ]);
+
+export const selectorFilter = (selector: string): Fields =>
+  new Map([['jms-selector', { type: 'described', descriptor: symbol(SELECTOR), value: selector }]]);
 
 /** The descriptor says what a filter is. Clients of RabbitMQ also use its name for that. */
 function identify(name: string, given: Value): readonly [kind: string, value: Value] {

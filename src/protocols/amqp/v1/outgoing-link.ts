@@ -2,6 +2,7 @@
 import type { Composite } from './codec/composites.ts';
 import { SettleMode } from './codec/spec.ts';
 import { Fault } from './codec/values.ts';
+import { unsupported } from './faults.ts';
 import { Link } from './link.ts';
 import { sizeOf } from './transfers.ts';
 import type { Payload, Sender } from './transfers.ts';
@@ -22,7 +23,8 @@ export abstract class OutgoingLink<Item> extends Link implements Sender {
   #isDraining = false;
   #owesEcho = false;
 
-  onFlow({ deliveryCount, linkCredit, drain, echo }: Composite<'flow'>): void {
+  onFlow({ deliveryCount, linkCredit, drain, echo, properties }: Composite<'flow'>): void {
+    if (properties?.get('txn-id') != null) return this.fail(unsupported('transactional acquisition'));
     if (linkCredit !== null) {
       const underWay = (this.#deliveryCount - (deliveryCount ?? 0)) >>> 0;
       this.credit = Math.min(Math.max(0, linkCredit - underWay), CREDIT_MAX);

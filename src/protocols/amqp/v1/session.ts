@@ -115,6 +115,11 @@ export class AmqpSession {
     this.#onMemory();
   }
 
+  /** Another session refuses a send or an outcome of this transaction, which must not commit without it. */
+  onForeignUse(txnId: Buffer): void {
+    this.#transactions.fail(txnId, new Fault('transaction:unknown-id', 'it was used in another session'));
+  }
+
   /** A limit of the connection has changed. */
   pump(): void {
     for (const link of this.#own.values()) if (link instanceof OutgoingLink) link.pump();

@@ -10,6 +10,7 @@ import type { Composite, DraftOf } from './codec/composites.ts';
 import { Fault } from './codec/values.ts';
 import type { SessionContext } from './context.ts';
 import { faultOf, quoted, unsupported } from './faults.ts';
+import { selectorFilter } from './filters.ts';
 import type { Filters } from './filters.ts';
 import { createNode } from './temporary-node.ts';
 
@@ -51,9 +52,12 @@ function existingSubscription(context: SessionContext, { name, desiredCapabiliti
   if (pattern === null) return new Fault('not-found', `there is no durable subscription ${quoted(name)}`);
   const destination = { kind: 'topic', name: pattern } as const;
   const options = { ...consumeOptions(destination, queue, null), exclusive: true };
+  const selector = context.queues.selectorOf(queue);
   const source = {
     kind: 'source',
     address: pattern,
+    // A client may attach with this source later, and another selector would discard the subscription.
+    filter: selector === null ? null : selectorFilter(selector),
     durable: DURABLE,
     expiryPolicy: 'never',
     capabilities: ['topic'],

@@ -26,6 +26,9 @@ export const TXN_ID_BYTES_MAX = 32;
 export const txnIdOf = (state: AnyComposite | null): Buffer | null =>
   state?.kind === 'transactional-state' ? state.txnId : null;
 
+/** This node's channel of the session that has declared it. NaN if no session could have. */
+export const channelOfTxn = (id: Buffer): number => Number.parseInt(id.toString('latin1', 0, TXN_ID_BYTES_MAX), 10);
+
 interface Send extends RoutedMessage {
   readonly mustRoute: boolean;
   /** Only a `queue` is created if it is missing. */

@@ -22,6 +22,7 @@ async function coordinator(session) {
   const begin = async () => {
     const { txnId } = await link.send({ command: { kind: 'declare' } });
     return {
+      txnId,
       send: (sender, body, more) => sender.send(body, { ...more, state: { kind: 'transactional-state', txnId } }),
       accept: ({ deliveryId }) => session.settle(deliveryId, { kind: 'transactional-state', txnId, outcome: ACCEPTED }),
       discharge: (fail = false) => link.send({ command: { kind: 'discharge', txnId, fail } }),
@@ -147,6 +148,73 @@ it('commits nothing of a transaction that has lost a part', () =>
     transaction.accept((await drain(session, queue('in'))).deliveries[0]);
     expect(await transaction.discharge()).toEqual(ACCEPTED);
     expect(bodiesOf(await drain(session, queue('q')))).toEqual(['whole'.repeat(3000)]);
+  }));
+
+it('rolls back a transaction that another session has sent or settled in', () =>
+  scene({}, async ({ connect, drain }) => {
+    const client = await connect(JMS);
+    const [own, other] = [client.begin(), client.begin()];
+    const { begin } = await coordinator(own);
+    const [input, output] = [await own.sender(queue('in')), await own.sender(queue('out'))];
+    await input.send(message('a'));
+    const sending = await begin();
+    const link = await drain(own, queue('in'));
+    sending.accept(link.deliveries[0]);
+    const sent = sending.send(await other.sender(queue('out')), message('result'));
+    expect(errorOf(await sending.discharge())).toMatch(/^amqp:transaction:rollback: .*another session/);
+    expect(errorOf(await sent)).toMatch(/^amqp:transaction:unknown-id/);
+    await link.detach();
+    const settling = await begin();
+    const [{ deliveryId }] = (await drain(other, queue('in'))).deliveries;
+    other.settle(deliveryId, { kind: 'transactional-state', txnId: settling.txnId, outcome: ACCEPTED });
+    await settling.send(output, message('result'));
+    expect(errorOf(await settling.discharge())).toMatch(/^amqp:transaction:rollback: .*another session/);
+    expect(bodiesOf(await drain(own, queue('out')))).toEqual([]);
+  }));
+
+it('refuses to acquire messages in a transaction', () =>
+  scene({}, async ({ connect, drain }) => {
+    const session = (await connect()).begin();
+    await (await session.sender(queue('q'))).send(message('a'));
+    const { txnId } = await (await coordinator(session)).begin();
+    const link = await session.receiver(queue('q'), { sndSettleMode: 1 });
+    await link.flow(5, { drain: true, properties: new Map([['txn-id', { type: 'binary', value: txnId }]]) });
+    expect(errorOf(link)).toBe('amqp:not-implemented: transactional acquisition is not supported');
+    expect(bodiesOf(await drain(session, queue('q')))).toEqual(['a']);
+  }));
+
+it('describes a durable subscription of OpenWire so that attaching with that source resumes it', () =>
+  scene({}, async ({ connect, drain, network, pause }) => {
+    const subscribe = async () => {
+      const client = await new OpenWireClient('java').connect(network, 'node1', OPENWIRE_PORT);
+      await client.logIn({ clientId: 'app' });
+      const bodies = [];
+      client.onDispatch = ({ body }) => void bodies.push(body);
+      const fields = { subscriptionName: 'sub', selector: 'a = 1' };
+      expect(await client.request(client.consumer('topic://t', fields))).toBeNull();
+      await pause();
+      await client.request({
+        kind: 'RemoveInfo',
+        id: { kind: 'ConnectionId', connection: 'ID:java' },
+        lastDelivered: -1,
+      });
+      client.destroy();
+      await pause();
+      return bodies;
+    };
+    await subscribe();
+    const client = await connect(named('app'));
+    const session = client.begin();
+    const sender = await session.sender(topic('t'));
+    for (const [body, a] of Object.entries({ x: 1, y: 2, z: 1 }))
+      await sender.send(message(body, { application: { a: int(a) } }));
+    const found = await session.attach({ isReceiver: true, name: 'sub', target: { kind: 'target' } });
+    await found.detach(false);
+    const link = await drain(session, found.reply.source, { name: 'sub' });
+    expect(bodiesOf(link)).toEqual(['x', 'z']);
+    session.settle(link.deliveries[0].deliveryId, ACCEPTED);
+    await client.close();
+    expect(await subscribe()).toEqual(['z']);
   }));
 
 it('keeps every message for a slow subscriber', () =>
