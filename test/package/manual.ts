@@ -8,6 +8,8 @@ import { CLIENT_PACKAGE, compile, root } from './user-project.ts';
 
 const BLOCK = /^( *)```(js|javascript|ts|typescript)\b.*\n([^]*?)^\1```$/gm;
 const CLIENTS = ['amqplib', 'kafkajs', 'rhea', 'rocketmq-client-nodejs'];
+/** With all pages at once, two cores cannot answer stock clients within their default timeouts. RocketMQ's is 3 s. */
+const PAGES_AT_ONCE = 5;
 
 const pathsIn = (tree: string): string[] =>
   readdirSync(join(tree, 'docs'), { recursive: true, encoding: 'utf8' })
@@ -81,7 +83,15 @@ export async function followTogether(guides: readonly string[], folder: string):
   const type = (command: string): Promise<unknown> =>
     followPage(`\`\`\`console\n$ ${command}\n\`\`\``, folder, basePort);
   await type('flotilla up --detach --temp --protocols all');
-  const runs = guides.map((page) => followPage(page, folder, basePort));
+  // A generator ends for all of its readers when one of them throws.
+  const waiting = (function* (): Generator<string> {
+    yield* guides;
+  })();
+  const runs = Array.from({ length: PAGES_AT_ONCE }, async () => {
+    const done: string[] = [];
+    for (const page of waiting) done.push(...(await followPage(page, folder, basePort)));
+    return done;
+  });
   // A page that fails stops the cluster, so only the first failure tells the cause.
   const all = Promise.all(runs);
   await Promise.allSettled([all, ...runs]);
