@@ -579,24 +579,24 @@ it('names what goes with an exchange, a binding or a bound queue, to those who m
       { name: 'orders', type: 'direct', arguments: { 'alternate-exchange': 'back' } },
       { name: 'later', type: 'x-delayed-message', arguments: { 'x-delayed-type': 'direct' } },
     ],
-    queues: [{ name: 'work', arguments: { 'x-dead-letter-exchange': 'back' } }],
+    queues: [{ name: 'tasks', arguments: { 'x-dead-letter-exchange': 'back' } }],
     bindings: [
       { source: 'front', destination: 'back', destination_type: 'exchange' },
-      { source: 'feed', destination: 'work' },
+      { source: 'feed', destination: 'tasks' },
     ],
   });
   const cascade = (name) => `deletes exchange ${name}, which is auto-delete and loses its last binding`;
   const binding = { source: 'front', destination: 'back', destinationType: 'exchange' };
   expect(await preview('bindings/delete', binding)).toEqual(['deletes 1 binding', cascade('front')]);
-  expect(await preview('bindings/delete', { source: 'feed', destination: 'work' })).toContain(cascade('feed'));
+  expect(await preview('bindings/delete', { source: 'feed', destination: 'tasks' })).toContain(cascade('feed'));
   expect(await preview('bindings/delete', { ...binding, routingKey: 'other' })).toEqual([]);
-  expect(await preview('topics/work/delete')).toContain(cascade('feed'));
+  expect(await preview('topics/tasks/delete')).toContain(cascade('feed'));
   expect(await preview('exchanges/later/delete')).toEqual(['drops all messages that exchange later still delays']);
   expect((await send('POST /preview/exchanges/front/delete?ifUnused=true')).status).toBe(409);
   const indirect = [
     cascade('front'),
     'leaves exchange orders without its alternate exchange, so what it cannot route is dropped',
-    'leaves work without its dead-letter exchange, so its dead letters are dropped',
+    'leaves tasks without its dead-letter exchange, so its dead letters are dropped',
   ];
   expect(await preview('exchanges/back/delete')).toEqual(['deletes 1 binding', ...indirect]);
 
@@ -606,7 +606,7 @@ it('names what goes with an exchange, a binding or a bound queue, to those who m
   await ok('POST /acls', acl('delete', 'topic', 'exchange:back'));
   const hidden = await ok('POST /preview/exchanges/back/delete', undefined, as('alice'));
   expect(hidden.effects).toHaveLength(4);
-  expect(JSON.stringify(hidden)).not.toMatch(/front|orders|work/);
+  expect(JSON.stringify(hidden)).not.toMatch(/front|orders|tasks/);
 
   const { notes } = await command(cluster, api, deleteExchange, 'back', {});
   expect(notes).toEqual(expect.arrayContaining(indirect.map((text) => `flotilla: warning: this ${text}`)));
