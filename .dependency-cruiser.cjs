@@ -169,8 +169,8 @@ const forbidden = [
     name: 'imports-resolve',
     comment: 'the imported file or package does not exist.',
     from: {},
-    // The package's own exports resolve only after a build, and the check runs beside it.
-    to: { couldNotResolve: true, pathNot: '^flotilla/' },
+    // The package's own exports and `dist` resolve only after a build, and the check runs beside it.
+    to: { couldNotResolve: true, pathNot: ['^flotilla/', '^(\\.\\./)+dist/'] },
   },
   {
     name: 'product-needs-no-development-package',

@@ -78,6 +78,7 @@ const soil: readonly (readonly [path: string, code: string])[] = [
   ['src/queue/service/index.ts', `export const x = 1;`],
   ['src/queue/service/inner.ts', `export const x = 1;`],
   ['chaos/x.ts', `import '../src/config/inner.ts';`],
+  ['chaos/before-the-build.ts', `await import('../dist/bin/flotilla.js');`],
   ['package.json', `{ "dependencies": {}, "devDependencies": { "kafkajs": "1.0.0" } }`],
   ['tsconfig.json', `{ "compilerOptions": { "module": "NodeNext" } }`],
   ['node_modules/kafkajs/package.json', `{ "name": "kafkajs", "version": "1.0.0", "main": "index.js" }`],
