@@ -212,6 +212,18 @@ it('creates its topic again in the cluster that it has moved to', async () => {
   expect(await cluster.wait(client.produce('orders', 'after'))).toMatchObject({ offset: 0 });
 });
 
+it.each(['127.0.0.1', '0.0.0.0', '::'])('follows a recreated local cluster that it reached at %s', async (host) => {
+  const cluster = new SimCluster({ seed: 'identity', nodes: 1, settings: ['advertised.host=127.0.0.1'] });
+  await cluster.startAll();
+  for (const name of [host, '127.0.0.1'])
+    cluster.world.network.resolve(cluster.clientMachine('app'), name, cluster.machine(1));
+  const { client, moves } = application(cluster, { bootstrap: [{ host, port: 9092 }] });
+  await cluster.wait(client.produce('orders', 'before'));
+  await replace(cluster);
+  expect(await cluster.wait(client.produce('orders', 'after'))).toMatchObject({ offset: 0 });
+  expect(moves()).toHaveLength(1);
+});
+
 it('moves within a call that has one attempt', async () => {
   const cluster = await started();
   const { client } = application(cluster, { ...ANY, callTimeoutMs: 0 });
