@@ -28,6 +28,11 @@ import type { Mapped } from './to-record.ts';
 const CREDIT = 1024;
 /** The link's own charge covers the message that it remembers. A few bytes can stand for large headers. */
 const REMEMBERED_BYTES_MAX = 4 << 10;
+/** Links with higher handles remember nothing, so that all 10,000 of a session fit into a small node. */
+const REMEMBERING_LINKS = 1000;
+
+/** The most memory that the link with this handle takes for the message that it remembers. */
+export const rememberedBytesMax = (handle: number): number => (handle < REMEMBERING_LINKS ? REMEMBERED_BYTES_MAX : 0);
 
 /** What follows from the bytes in front of a message's content. */
 interface Prepared {
@@ -183,7 +188,9 @@ export class PublisherLink extends IncomingLink {
     const prepared = { address, mapped, form, contentStart, contentEnd };
     const mayRepeat = mapped.isTimeless && form !== 'encoded' && properties?.messageId == null;
     const isSmall =
-      mayRepeat && contentStart <= MEMO_BYTES_MAX && memoryOf({ ...mapped, value: null }) <= REMEMBERED_BYTES_MAX;
+      mayRepeat &&
+      contentStart <= MEMO_BYTES_MAX &&
+      memoryOf({ ...mapped, value: null }) <= rememberedBytesMax(this.handle);
     if (isSmall && contentEnd === bytes.length)
       this.#last = { front: keptCopy(bytes.subarray(0, contentStart)), prepared };
     return prepared;

@@ -18,7 +18,7 @@ import type { Link, LinkSetup } from './link.ts';
 import { RequestLink, ResponseLink } from './management-links.ts';
 import { Outcomes } from './outcomes.ts';
 import { OutgoingLink } from './outgoing-link.ts';
-import { PublisherLink } from './publisher-link.ts';
+import { PublisherLink, rememberedBytesMax } from './publisher-link.ts';
 import { Transactions } from './transactions.ts';
 import { Transfers } from './transfers.ts';
 import { changesMessage, isOutcome, receiptOf, settlementOf, Unsettled, verdictOf } from './unsettled.ts';
@@ -28,7 +28,7 @@ const HANDLE_MAX = 9999;
 /** In frames. Link credit and the server's pause limit a sender, so this only has to stay open. */
 const INCOMING_WINDOW = 65_536;
 const OUTGOING_WINDOW = 2 ** 31 - 1;
-const LINK_BYTES = 6 << 10;
+const LINK_BYTES = 2 << 10;
 /** A compiled selector takes many times the memory of its text. */
 const FILTER_FACTOR = 16;
 
@@ -260,7 +260,8 @@ export class AmqpSession {
     if (handle === null || attach.handle > HANDLE_MAX)
       return void this.end(new Fault('resource-limit-exceeded', `a session can have ${this.#handleMax + 1} links`));
     const hasFilter = attach.source?.kind === 'source' && attach.source.filter !== null;
-    const bytes = (attach.isReceiver ? CONSUMER_BYTES : LINK_BYTES) + frameMemory * (hasFilter ? FILTER_FACTOR : 1);
+    const linkBytes = attach.isReceiver ? CONSUMER_BYTES : LINK_BYTES + rememberedBytesMax(handle);
+    const bytes = linkBytes + frameMemory * (hasFilter ? FILTER_FACTOR : 1);
     // A refused link would stay in memory too, until the client detaches it.
     if (!context.memory.add(bytes)) return void this.end(noMemory('another link'));
     const forget = (): void => {

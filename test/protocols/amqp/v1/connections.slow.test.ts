@@ -125,6 +125,20 @@ it('closes a connection that sends a malformed frame or falls silent, and return
     expect(deliveries.map(({ header }) => header.deliveryCount)).toEqual([1]);
   }));
 
+it('has room in 512 MiB for the 10,000 senders of a session', () =>
+  scene({ settings: [`memory.budget.bytes=${512 << 20}`] }, async (stage) => {
+    const client = await stage.connect();
+    await stage.declare(client, 'q');
+    const session = client.begin();
+    const links = [];
+    while (links.length < 10_000)
+      links.push(...(await Promise.all(Array.from({ length: 500 }, () => session.sender('/queues/q')))));
+    expect(errorOf(session)).toBeUndefined();
+    for (const link of [links[0], links[0], links.at(-1), links.at(-1)])
+      expect(await link.send(text('same'))).toMatchObject(ACCEPTED);
+    expect(bodiesOf(await stage.drain(client.begin(), '/queues/q'))).toEqual(Array(4).fill('same'));
+  }));
+
 it('frees the memory of links and sessions, and ends a session that has too many', () =>
   scene({ settings: [`memory.budget.bytes=${256 << 20}`] }, async (stage) => {
     const client = await stage.connect();
