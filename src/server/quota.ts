@@ -1,6 +1,8 @@
 /** Decides when a connection may start its next request: it waits for its quotas, and before a publish for the publish buffer. */
+import { SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import { acquireAll, QuotaAccount, userName } from '../security/index.ts';
 import type { Caller, Claim, Cost, Quotas, QuotaSubject } from '../security/index.ts';
+import { keptName } from './kept-name.ts';
 import type { ClientLogin } from './login.ts';
 
 /** The size of a publish, `consume` for a request that returns messages, or null for any other request. */
@@ -64,7 +66,9 @@ export class Admission {
    * Names the client of the next requests, and charges a new connection to `connection_creation_rate`.
    * Before the login only the address counts, so that a stranger cannot use up the quota of a client id.
    */
-  identify(clientId: string): void {
+  identify(givenId: string): void {
+    // No quota tells longer ids apart.
+    const clientId = keptName(givenId, SECURITY_NAME_MAX + 1);
     const { caller, isAuthenticated } = this.#login;
     if (this.#client?.clientId === clientId && this.#client.caller === caller) return;
     const address: QuotaSubject = { ip: caller.host };

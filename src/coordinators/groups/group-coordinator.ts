@@ -86,7 +86,9 @@ const CLIENT_NAME_LENGTH_MAX = 249;
 
 /** The client's name as groups keep it. No character is cut in two: a half of one could not be written. */
 export function clientNameOf({ clientId }: GroupRequestContext): string {
-  return (clientId ?? '').slice(0, CLIENT_NAME_LENGTH_MAX).replace(/\p{Surrogate}$/u, '');
+  const name = (clientId ?? '').slice(0, CLIENT_NAME_LENGTH_MAX).replace(/\p{Surrogate}$/u, '');
+  // A slice would keep the whole id in the heap.
+  return name.length < (clientId?.length ?? 0) ? Buffer.from(name).toString() : name;
 }
 
 export class GroupCoordinator {

@@ -1,5 +1,5 @@
 /** What the server announces in `connection.start`, and the login that the client's `start-ok` asks for. */
-import { checkCredentials, requiresLogin } from '../../server/index.ts';
+import { checkCredentials, keptName, requiresLogin } from '../../server/index.ts';
 import type { ClientConnection, Credentials, LoginOutcome } from '../../server/index.ts';
 import { RABBITMQ_VERSION, VERSION } from '../../version.ts';
 import type { ClientTraits, Server } from './channel-context.ts';
@@ -61,7 +61,7 @@ export function traitsOf(properties: Table): ClientTraits {
 }
 
 export function clientNameOf(properties: Table): string {
-  return textOf(properties.get('connection_name')) ?? textOf(properties.get('product')) ?? '';
+  return keptName(textOf(properties.get('connection_name')) ?? textOf(properties.get('product')) ?? '');
 }
 
 /** In the order of PLAIN. Empty if the table is malformed: the decoder's error would show bytes of the password. */

@@ -8,7 +8,7 @@ import { Scheduler } from '../../../storage/index.ts';
 import type { WorkBudget } from '../../../storage/index.ts';
 import type { HttpAnswer, HttpRequest, HttpSocket, HttpWrite } from '../../platform/ports/index.ts';
 import type { Principal } from '../../security/index.ts';
-import { ClientLogin, ClientWork } from '../../server/index.ts';
+import { ClientLogin, ClientWork, keptName } from '../../server/index.ts';
 import type { ClientServer, CloseCause, ConnectionInfo, ConsumerInfo } from '../../server/index.ts';
 
 /** A body is held as bytes, as text and parsed. */
@@ -122,7 +122,7 @@ export class HttpConnection implements ConnectionInfo {
   }
 
   async serve(request: HttpRequest, answer: TrackedAnswerer): Promise<HttpAnswer> {
-    this.clientName = request.headers['user-agent']?.slice(0, CLIENT_NAME_MAX) ?? '';
+    this.clientName = keptName(request.headers['user-agent'] ?? '', CLIENT_NAME_MAX);
     let release = (): void => undefined;
     const readBody = (bytesMax: number): Promise<Uint8Array | null> => {
       const body = this.#readBody(request, bytesMax);

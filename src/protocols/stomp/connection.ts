@@ -9,6 +9,7 @@ import {
   Admission,
   checkCredentials,
   isForced,
+  keptName,
   noSessionMemory,
   OrderedReplies,
   startHeartbeat,
@@ -320,7 +321,7 @@ export class StompConnection implements Session<Frame | Refusal> {
     };
     this.#countChurn('opened');
     Object.assign(this.#reader, { version, bodyBytesMax });
-    connection.clientName = clientId ?? '';
+    connection.clientName = keptName(clientId ?? '');
     connection.meter = this.#admission = new Admission(
       connection.login,
       clientId ?? 'stomp',

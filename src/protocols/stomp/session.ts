@@ -2,7 +2,7 @@
 import type { Owner } from '../../queue/routing/index.ts';
 import { CLOSED_BY_BROKER, CLOSED_BY_CLIENT } from '../../queue/service/index.ts';
 import type { Settlement, Unconfirmed } from '../../queue/service/index.ts';
-import { MemoryCharge } from '../../server/index.ts';
+import { MemoryCharge, noSessionMemory } from '../../server/index.ts';
 import type { ChannelDetails } from '../../server/index.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
@@ -48,6 +48,11 @@ export class StompSession {
     if (claim !== null && clientIds.has(claim)) {
       void owner.value.close();
       return refusal(`client-id: ${quoted(clientId ?? '')} is already connected`);
+    }
+    // Both are kept until the connection closes.
+    if (clientId !== null && claim !== null && !connection.retain(2 * (clientId.length + claim.length))) {
+      void owner.value.close();
+      return refusal(noSessionMemory('such a long client-id'));
     }
     if (claim !== null) clientIds.add(claim);
     const session = new StompSession(client, owner.value, clientId, claim);

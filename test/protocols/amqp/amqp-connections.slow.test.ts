@@ -23,6 +23,12 @@ it("lists a connection's consumers, and requeues its messages when an operator c
     expect(deliveries(await (await open()).send([CONSUME]))).toBe(3);
   }));
 
+it('keeps only the start of a long connection name', () =>
+  story([REMOTE_GUEST], async ({ node, open }) => {
+    await open({ name: 'x'.repeat(60_000) });
+    expect(node.clients.connections.list().find(({ protocol }) => protocol === 'amqp').clientName.length).toBe(255);
+  }));
+
 it('counts a transaction as decoded, and frees it however it ends', () =>
   story(SMALL, async ({ node, open }) => {
     const { sessions } = node.clients;

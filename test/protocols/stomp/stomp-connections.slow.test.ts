@@ -100,6 +100,20 @@ it('counts transactions as decoded, and frees them however they end', async () =
   expect(sessions.bytes).toBe(0);
 });
 
+it('charges a long client-id, and shows only its start', async () => {
+  const { cluster, connect } = await start(1, SMALL);
+  const { sessions, connections } = cluster.node(1).node.clients;
+  const long = { 'client-id': 'x'.repeat(60_000) };
+  const client = await connect(1, long);
+  expect(sessions.bytes).toBeGreaterThan(120_000);
+  expect(connections.list().find(({ protocol }) => protocol === 'stomp').clientName).toBe('x'.repeat(255));
+  await client.send([frameOf('DISCONNECT')]);
+  expect(sessions.bytes).toBe(0);
+  for (const name of ['a', 'b']) sessions.resize(`User:${name}`, 0, (16 << 20) + (32 << 10));
+  expect((await connect(1, long)).greeting).toMatchObject(NO_MEMORY);
+  expect((await connect(1, { 'client-id': 'x'.repeat(255) })).greeting.command).toBe('CONNECTED');
+});
+
 it('serves an ordinary client when session memory is full, and refuses or slows one that wants more', async () => {
   const { cluster, connect } = await start(1, SMALL);
   for (const name of ['a', 'b'])

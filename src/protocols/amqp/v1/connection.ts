@@ -15,7 +15,7 @@ import type { Holder } from '../../../queue/activemq/index.ts';
 import type { Owner, Routing } from '../../../queue/routing/index.ts';
 import { CLOSED_BY_BROKER, CLOSED_BY_CLIENT } from '../../../queue/service/index.ts';
 import { userName } from '../../../security/index.ts';
-import { Admission, isForced, shownFields, startHeartbeat, UnconfirmedSends } from '../../../server/index.ts';
+import { Admission, isForced, keptName, shownFields, startHeartbeat, UnconfirmedSends } from '../../../server/index.ts';
 import type {
   ClientConnection,
   CloseCause,
@@ -409,7 +409,7 @@ class Amqp1Connection implements Session<Frame> {
     if (owner.kind === 'error')
       return this.#fail(owner.code === 'not-found' ? new Fault('not-allowed', owner.message) : faultOf(owner));
     const given = open.properties ?? new Map<string, Value>();
-    connection.clientName = (textOf(given.get('connection_name')) ?? containerId).slice(0, NAME_BYTES_MAX);
+    connection.clientName = keptName(textOf(given.get('connection_name')) ?? containerId);
     connection.limits.idleMs = Infinity;
     const context = this.#contextOf(
       routing,

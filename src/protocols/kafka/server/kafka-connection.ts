@@ -26,6 +26,7 @@ import {
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, Encodable, SaslAuthenticateResponse, WireCodec } from '../../../kafka-wire/index.ts';
 import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext } from './api-handler.ts';
+import { keptName } from '../../../server/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
@@ -115,12 +116,6 @@ const LOGIN_FAILED: CloseCause = { kind: 'done', message: 'the login has failed'
 const NO_MEMORY: CloseCause = { kind: 'done', message: 'no memory for more connections' };
 
 const CLIENT_NAME_LENGTH_MAX = 249;
-
-/** A copy, because a slice would keep the whole id in the heap. */
-function keptName(clientId: string): string {
-  if (clientId.length <= CLIENT_NAME_LENGTH_MAX) return clientId;
-  return Buffer.from(clientId.slice(0, CLIENT_NAME_LENGTH_MAX)).toString();
-}
 
 export class KafkaConnection implements Session<Buffer> {
   readonly buffers: ReceiveBuffers;
@@ -340,7 +335,7 @@ export class KafkaConnection implements Session<Buffer> {
     }
     const { clientId, bodyAt } = readRequestHeader(frame, schema);
     const read = (): unknown => codec.decodeRequest(schema, apiVersion, frame, bodyAt);
-    this.#connection.clientName = keptName(clientId);
+    this.#connection.clientName = keptName(clientId, CLIENT_NAME_LENGTH_MAX);
     if (!this.#connection.isServed) {
       if (apiKey !== API_VERSIONS_KEY) return this.#connection.abort(NO_MEMORY);
       const context = { ...this.#contextOf(apiVersion, clientId), lacksMemory: true };

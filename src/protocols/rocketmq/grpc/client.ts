@@ -2,6 +2,7 @@
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import type { Result } from '../../../queue/service/index.ts';
 import type { Operation } from '../../../security/index.ts';
+import { keptName } from '../../../server/index.ts';
 import type { ClientConnection } from '../../../server/index.ts';
 import { RocketClient } from '../client.ts';
 import { reportIgnored, SHARED_NAMESPACE } from '../ignored.ts';
@@ -15,11 +16,10 @@ export type Resource = apache.rocketmq.v2.Resource.$Properties | null | undefine
 export const REQUEST_NAME = 'rocketmq-grpc';
 /** Of a topic that a route request creates. */
 const PARTITIONS = 4;
-const CLIENT_ID_LENGTH_MAX = 255;
 
 export class Client extends RocketClient {
   constructor(server: RocketServer, connection: ClientConnection, clientId: string) {
-    connection.clientName = clientId.slice(0, CLIENT_ID_LENGTH_MAX);
+    connection.clientName = keptName(clientId);
     super(server, connection, REQUEST_NAME, connection.clientName, () => connection.advance());
   }
 

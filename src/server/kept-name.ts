@@ -1,0 +1,6 @@
+/** Bounds a name that a client chose and that its connection keeps, which the connection's fixed charge has to cover. */
+
+/** A long name is copied, because a slice would keep all of it in the heap. */
+export function keptName(name: string, lengthMax = 255): string {
+  return name.length <= lengthMax ? name : Buffer.from(name.slice(0, lengthMax)).toString();
+}
