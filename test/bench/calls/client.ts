@@ -1,6 +1,6 @@
 /** The calls of `flotilla/client`. */
 import type { Client, Queue, QueueMessage, SendOptions } from '../../../src/client/connect.ts';
-import { JobMaker } from './jobs.ts';
+import { JobMaker, withJobId } from './jobs.ts';
 import { BODY, forEach, times } from './operation.ts';
 import type { Interface, Operation, Site } from './operation.ts';
 
@@ -21,7 +21,7 @@ function sends({ client, items }: Site): Operations {
   return {
     'send, delayed': sending(client, (at) => ({ delay: 3_600_000 + at })),
     'send with a priority and a key': sending(client, (at) => ({ priority: at % 9, key: `k${at}` })),
-    'send with a jobId': sending(client, (at) => ({ jobId: `j${at}` })),
+    'send with a jobId': sending(client, withJobId),
     'send with a dedupeId': sending(client, (at) => ({ dedupeId: `d${at}` })),
     'send, debounced': sending(client, (at) => ({ dedupeId: `d${at % 50}`, debounce: '1h' })),
     'send to filtered subscriptions': {
@@ -62,16 +62,16 @@ function settlements(jobs: JobMaker): Operations {
 function singleJobs(jobs: JobMaker): Operations {
   const on = (
     made: (name: string, count: number) => ReturnType<JobMaker['ready']>,
-    call: 'get' | 'cancel' | 'promote' | 'retry' | 'result',
+    call: 'get' | 'cancel' | 'promote' | 'retry' | 'result' | 'remove',
   ): Operation => ({
     async prepare(name, count) {
       const { queue, sent } = await made(name, count);
       return forEach(sent, (job) => queue[call](job));
     },
   });
-  const byId = (call: 'get' | 'cancel'): Operation => ({
+  const byId = (call: 'get' | 'cancel' | 'retry' | 'remove', state: 'ready' | 'failed' = 'ready'): Operation => ({
     async prepare(name, count) {
-      const { queue, sent } = await jobs.ready(name, count, (at) => ({ jobId: `j${at}` }));
+      const { queue, sent } = await (state === 'ready' ? jobs.ready(name, count, withJobId) : jobs.failed(name, count));
       return forEach([...sent.keys()], (at) => queue[call]({ jobId: `j${at}` }));
     },
   });
@@ -84,6 +84,10 @@ function singleJobs(jobs: JobMaker): Operations {
     'cancel by jobId': byId('cancel'),
     promote: on((name, count) => jobs.delayed(name, count), 'promote'),
     'retry, buried': on((name, count) => jobs.settled(name, count, 'bury'), 'retry'),
+    remove: on((name, count) => jobs.settled(name, count, 'ack'), 'remove'),
+    'get by jobId, failed': byId('get', 'failed'),
+    'retry by jobId, failed': byId('retry', 'failed'),
+    'remove by jobId, failed': byId('remove', 'failed'),
     kick: {
       prepare: (name, count) =>
         jobs.settled(name, count, 'bury').then(

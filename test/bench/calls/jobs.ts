@@ -1,4 +1,5 @@
 /** Queues in the states that the operations of all interfaces start from. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client, Queue, QueueMessage, QueueOptions, SendOptions, Sent } from '../../../src/client/connect.ts';
 import { BODY, times } from './operation.ts';
 
@@ -8,6 +9,12 @@ export interface Jobs {
   readonly queue: Queue;
   readonly sent: readonly Sent[];
 }
+
+interface HeldJobs extends Jobs {
+  readonly held: readonly QueueMessage[];
+}
+
+export const withJobId = (index: number): SendOptions => ({ jobId: `j${index}` });
 
 export class JobMaker {
   readonly #client: Client;
@@ -26,8 +33,8 @@ export class JobMaker {
     return this.ready(name, count, () => ({ delay: '1h' }));
   }
 
-  async held(name: string, count: number): Promise<Jobs & { readonly held: readonly QueueMessage[] }> {
-    const jobs = await this.ready(name, count);
+  async held(name: string, count: number, send?: (index: number) => SendOptions): Promise<HeldJobs> {
+    const jobs = await this.ready(name, count, send);
     const held: QueueMessage[] = [];
     while (held.length < count) held.push(...(await jobs.queue.receive({ max: 1000, wait: '10s', lock: '1h' })));
     return { ...jobs, held };
@@ -36,6 +43,31 @@ export class JobMaker {
   async settled(name: string, count: number, how: 'ack' | 'bury' | 'reject'): Promise<Jobs> {
     const jobs = await this.held(name, count);
     await Promise.all(jobs.held.map((job) => job[how]()));
+    return jobs;
+  }
+
+  /** Each has a job id, and its dead letter has arrived. */
+  async failed(name: string, count: number): Promise<Jobs> {
+    const [jobs, letters] = [await this.held(name, count, withJobId), await this.#client.queue(`${name}.dlq`)];
+    await Promise.all(jobs.held.map((job) => job.reject()));
+    while ((await letters.counts()).ready < count) await sleep(20);
+    return jobs;
+  }
+
+  /** Each waits for one child in the queue `NAME-children`. */
+  async waiting(name: string, count: number): Promise<Jobs> {
+    const [jobs, children] = [await this.held(name, count), await this.#client.queue(`${name}-children`)];
+    await Promise.all(jobs.held.map((job) => job.waitFor('next', [{ queue: children.name, value: BODY }])));
+    return jobs;
+  }
+
+  /** Each is ready again, after its child has completed. */
+  async resumed(name: string, count: number): Promise<Jobs> {
+    const [jobs, children] = [await this.waiting(name, count), await this.#client.queue(`${name}-children`)];
+    for (let left = count; left > 0;) {
+      const held = await children.receive({ max: 1000, wait: '10s' });
+      left -= (await Promise.all(held.map((child) => child.ack({ result: 1 })))).length;
+    }
     return jobs;
   }
 

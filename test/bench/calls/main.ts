@@ -1,5 +1,5 @@
 /**
- * `npm run task -- calls:speed [INTERFACE…] [--large] [--distant] [--only=TEXT]`: times the operations of each interface on three nodes.
+ * `npm run task -- calls:speed [INTERFACE…] [--large] [--distant] [--only=TEXT…]`: times the operations of each interface on three nodes.
  *
  * Each runs alone (the median of seven), and as 1,000 at once or as many as its row says. The rows are ranked by their time over
  * that of as many plain sends through the same interface. `--large` makes ten times as many queues, topics, groups, bindings and jobs.
@@ -10,6 +10,7 @@ import { startCluster } from '../../../chaos/testing.ts';
 import { connect } from '../../../src/client/connect.ts';
 import { rounded } from '../figure.ts';
 import { amqpCalls, connectAmqp } from './amqp.ts';
+import { amqp1Calls } from './amqp1.ts';
 import { beanstalkCalls } from './beanstalk.ts';
 import { cliCalls } from './cli.ts';
 import { clientCalls } from './client.ts';
@@ -29,6 +30,7 @@ const INTERFACES: Readonly<Record<string, (site: Site) => Interface | Promise<In
   http: httpCalls,
   kafka: kafkaCalls,
   amqp: amqpCalls,
+  amqp1: amqp1Calls,
   stomp: stompCalls,
   beanstalk: beanstalkCalls,
   rocketmq: rocketmqCalls,
@@ -57,41 +59,42 @@ async function populate({ cluster, client, items }: Site): Promise<void> {
   await model.close();
 }
 
-async function measureAll(name: string, { send, operations }: Interface, only: string): Promise<Row[]> {
+async function measureAll(name: string, { send, operations }: Interface, only: readonly string[]): Promise<Row[]> {
   const [rows, sends] = [[] as Row[], new Map<number, Times>()];
   // Otherwise the first rows would be compared with cold code.
   await measure(send, `${name}-warm-up`, send.atOnce ?? AT_ONCE);
   for (const [index, [label, operation]] of Object.entries(operations).entries()) {
-    if (!label.includes(only)) continue;
+    if (!only.some((text) => `${name}: ${label}`.includes(text))) continue;
     const { atOnce = AT_ONCE } = operation;
     const sendTimes = sends.get(atOnce) ?? (await measure(send, `${name}-send-${atOnce}`, atOnce));
     sends.set(atOnce, sendTimes);
-    console.error(`${name}: ${label}`);
-    rows.push({
-      name: `${name}: ${label}`,
-      atOnce,
-      send: sendTimes,
-      ...(await measure(operation, `${name}-${index}`, atOnce)),
-    });
+    const measured = await measure(operation, `${name}-${index}`, atOnce);
+    const row = { name: `${name}: ${label}`, atOnce, send: sendTimes, ...measured };
+    rows.push(row);
+    // A run that is interrupted still has its rows so far.
+    console.error(lineOf(row));
   }
   return rows;
 }
 
+const ratios = (row: Row): [number, number] => [row.onceMs / row.send.onceMs, row.atOnceMs / row.send.atOnceMs];
+
+const line = (name: string, cells: readonly (string | number)[]): string =>
+  name.padEnd(48) + cells.map((cell) => String(typeof cell === 'number' ? rounded(cell) : cell).padStart(11)).join('');
+
+function lineOf(row: Row): string {
+  const [once, atOnce] = ratios(row);
+  return line(row.name, [row.onceMs, once, row.atOnce, row.atOnceMs, atOnce]);
+}
+
 function print(rows: readonly Row[]): void {
-  const ratios = (row: Row): [number, number] => [row.onceMs / row.send.onceMs, row.atOnceMs / row.send.atOnceMs];
-  const line = (name: string, cells: readonly (string | number)[]): string =>
-    name.padEnd(48) +
-    cells.map((cell) => String(typeof cell === 'number' ? rounded(cell) : cell).padStart(11)).join('');
   console.log(line('operation', ['alone, ms', 'x send', 'at once', 'ms', 'x sends']));
-  for (const row of rows.toSorted((a, b) => Math.max(...ratios(b)) - Math.max(...ratios(a)))) {
-    const [once, atOnce] = ratios(row);
-    console.log(line(row.name, [row.onceMs, once, row.atOnce, row.atOnceMs, atOnce]));
-  }
+  for (const row of rows.toSorted((a, b) => Math.max(...ratios(b)) - Math.max(...ratios(a)))) console.log(lineOf(row));
 }
 
 async function main(): Promise<number> {
   const flag = { type: 'boolean', default: false } as const;
-  const options = { large: flag, distant: flag, only: { type: 'string', default: '' } } as const;
+  const options = { large: flag, distant: flag, only: { type: 'string', multiple: true } } as const;
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   if (positionals.some((name) => !Object.hasOwn(INTERFACES, name))) {
     console.error(`the interfaces are ${Object.keys(INTERFACES).join(', ')}`);
@@ -111,7 +114,7 @@ async function main(): Promise<number> {
     for (const [name, open] of Object.entries(INTERFACES)) {
       if (positionals.length > 0 && !positionals.includes(name)) continue;
       const opened = await open(site);
-      rows.push(...(await measureAll(name, opened, values.only).finally(() => opened.close())));
+      rows.push(...(await measureAll(name, opened, values.only ?? ['']).finally(() => opened.close())));
     }
     print(rows);
     return 0;
