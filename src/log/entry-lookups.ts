@@ -1,4 +1,7 @@
-/** Finds the batches that `get` asks for. One is read at a time and the last is kept, so many concurrent calls cost little memory. */
+/**
+ * Finds the batches that `get` asks for, or in which readers begin. One is read at a time and the last is kept, so many concurrent
+ * calls cost little memory, and share its decoding.
+ */
 import type { CommittedBatch } from './contract.ts';
 import { LogError } from './errors.ts';
 import type { ReplicatedGroup } from './group.ts';
@@ -13,16 +16,19 @@ interface Lookup extends Call<CommittedBatch | null> {
 export class EntryLookups {
   readonly #group: ReplicatedGroup;
   readonly #calls: PendingCalls<Lookup>;
+  readonly #isLimited: boolean;
   #last: CommittedBatch | null = null;
   #isRunning = false;
 
-  constructor(group: ReplicatedGroup) {
+  /** @param isLimited whether `timeoutMs` and `maxPendingCalls` apply */
+  constructor(group: ReplicatedGroup, { isLimited }: { readonly isLimited: boolean }) {
     const timeout = {
       ms: group.settings.timeoutMs,
       diagnosis: () => group.repair.problems()[0] ?? 'the disk is slow to read',
     };
     this.#group = group;
-    this.#calls = new PendingCalls({ clock: group.host.ports.clock, timeout });
+    this.#isLimited = isLimited;
+    this.#calls = new PendingCalls({ clock: group.host.ports.clock, timeout: isLimited ? timeout : null });
   }
 
   /** `offset` is committed. Null: the log starts above it. */
@@ -31,7 +37,7 @@ export class EntryLookups {
     return new Promise((resolve, reject) => {
       if (stopped !== null) throw stopped;
       if (signal?.aborted === true) throw abortError(signal);
-      if (pendingCalls + this.#calls.size >= settings.maxPendingCalls)
+      if (this.#isLimited && pendingCalls + this.#calls.size >= settings.maxPendingCalls)
         throw new LogError('overloaded', `too many calls are pending: maxPendingCalls is ${settings.maxPendingCalls}`);
       this.#calls.add({ resolve, reject, signal, deadline: 0, offset });
       if (!this.#isRunning) void this.#run();

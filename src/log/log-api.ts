@@ -61,6 +61,8 @@ const NO_OPTIONS = {};
 const RECLAIM_RETRY = millis(1000);
 /** Many readers want only a few entries, so pages start small and grow. */
 const FIRST_PAGE_BYTES = 16 << 10;
+const FIRST_PAGE_ENTRIES = 16;
+const FIRST_BATCHES = new WeakMap<ReplicatedGroup, EntryLookups>();
 
 /** The caller may reuse its buffer at once. */
 function copyOf(data: unknown): Uint8Array {
@@ -77,6 +79,24 @@ function trimmedError({ ledger }: ReplicatedGroup, offset: number): LogError {
   return new LogError('trimmed', `offset ${offset} is trimmed: the log starts at ${ledger.trimmedBefore}`);
 }
 
+/** A few entries from the committed offset `from` on, as a batch. They are copies, because readers share the one that holds them. */
+async function firstEntries(
+  group: ReplicatedGroup,
+  from: number,
+  signal: AbortSignal | undefined,
+): Promise<readonly CommittedBatch[] | null> {
+  const lookups = FIRST_BATCHES.getOrInsertComputed(group, () => new EntryLookups(group, { isLimited: false }));
+  const batch = await lookups.find(from, signal);
+  if (batch === null) return null;
+  const entries: Uint8Array[] = [];
+  let bytes = 0;
+  for (const data of batch.entries.slice(from - batch.base, from - batch.base + FIRST_PAGE_ENTRIES)) {
+    if (bytes < FIRST_PAGE_BYTES) entries.push(Buffer.from(data));
+    bytes += data.length;
+  }
+  return [entries.length === 0 ? batch : { ...batch, base: from, end: from + entries.length, entries }];
+}
+
 export async function* pagesOf(
   group: ReplicatedGroup,
   from: number | null,
@@ -90,7 +110,8 @@ export async function* pagesOf(
     if (mayMove) next = Math.max(next, ledger.trimmedBefore);
     if (next < ledger.trimmedBefore) throw trimmedError(group, next);
     if (next >= end) return;
-    const batches = await group.read(next, { signal }, bytes);
+    const isShared = bytes === FIRST_PAGE_BYTES && next < group.committed;
+    const batches = await (isShared ? firstEntries(group, next, signal) : group.read(next, { signal }, bytes));
     if (batches === null || next < ledger.trimmedBefore) continue;
     const page: Entry[] = [];
     for (const { base, term, timestamp, entries, end: batchEnd } of batches) {
@@ -142,7 +163,7 @@ export function checkReadOptions(options: ReadOptions): ReadOptions & { readonly
 export function logApi(group: ReplicatedGroup): LogCalls {
   const outage = new OutageWarning(group);
   const { ledger } = group;
-  const lookups = new EntryLookups(group);
+  const lookups = new EntryLookups(group, { isLimited: true });
 
   reclaimTrimmed(group);
   return {

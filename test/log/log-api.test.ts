@@ -1,5 +1,6 @@
 /** Append, get, read and trim on three simulated nodes. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { ReplicatedGroup } from '../../src/log/group.ts';
 import type { Entry } from '../../src/log/log-api.ts';
 import { at, bytes, contents, rejection, SimNodes, text } from './harness.ts';
 
@@ -141,5 +142,26 @@ describe('an embedded log', () => {
     const after = await nodes.run(log.get(await nodes.run(log.append(bytes('b')))));
     expect(after?.term).toBeGreaterThan(before?.term ?? Infinity);
     expect(after?.timestamp).toBe(before?.timestamp);
+  });
+});
+
+describe('readers that begin in one batch', () => {
+  it('share one read of it, and get entries of their own', async () => {
+    const nodes = new SimNodes('first pages');
+    const [log] = await nodes.openAll();
+    const texts = numbered(200, 8);
+    const offsets = await nodes.run(log.appendBatch(texts.map(bytes)));
+    using reads = vi.spyOn(ReplicatedGroup.prototype, 'read');
+    const first = async (from: number): Promise<string> => {
+      for await (const { data } of log.read({ from })) {
+        const found = text(data);
+        data.fill(0);
+        return found;
+      }
+      return 'nothing';
+    };
+    expect(await nodes.run(Promise.all([...offsets, ...offsets].map(first)))).toEqual([...texts, ...texts]);
+    expect(reads).toHaveBeenCalledTimes(1);
+    expect(await nodes.run(contents(log))).toEqual(texts);
   });
 });
