@@ -25,7 +25,7 @@ export type { CommittedOffset, GroupDescription, GroupListing, GroupMember } fro
 export { groupLag } from './group-lag.ts';
 export type { PartitionLag } from './group-lag.ts';
 export { GroupMembership } from './group-membership.ts';
-export { partitionName } from './leader-requests.ts';
+export { byTopic, partitionName } from './leader-requests.ts';
 export type { PartitionOffset, TopicPartition } from './leader-requests.ts';
 export { deleteRecords, resolveOffsets } from './log-offsets.ts';
 export type { OffsetPlace } from './log-offsets.ts';
@@ -108,3 +108,5 @@ export { readChildren, readTreeNode } from './queue/child-requests.ts';
 export type { ListedChild, TreeNode } from './queue/child-requests.ts';
 export { parsePosition, positionsIn } from './api/jobs/event-position.ts';
 export type { EventPosition } from './api/jobs/event-position.ts';
+export { sharedReads, TurnBatches } from './turn-batches.ts';
+export type { SharedReads } from './turn-batches.ts';

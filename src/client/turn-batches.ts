@@ -2,6 +2,7 @@
  * Combines the calls of one turn of the event loop into few requests. If a shared request fails for good, each call is made alone, so
  * that no caller gets the error of another.
  */
+import { millis } from '../../raft/index.ts';
 import type { Millis } from '../../raft/index.ts';
 import { ClientError } from './client-error.ts';
 import type { KafkaClient } from './kafka-client.ts';
@@ -29,6 +30,7 @@ interface Batch<Item, Output> {
 }
 
 const BYTES_MAX = 60_000;
+const READ_LINGER = millis(10);
 
 export class TurnBatches<Item, Output> {
   readonly #clock: KafkaClient['ports']['clock'];
@@ -36,7 +38,7 @@ export class TurnBatches<Item, Output> {
   readonly #open = new Map<number | string, Batch<Item, Output>>();
   #inFlight = 0;
 
-  constructor({ ports }: KafkaClient, plan: BatchPlan<Item, Output>) {
+  constructor({ ports }: { readonly ports: Pick<KafkaClient['ports'], 'clock'> }, plan: BatchPlan<Item, Output>) {
     this.#clock = ports.clock;
     this.#plan = plan;
   }
@@ -86,4 +88,23 @@ export function sharedInTurn<Output>(kafka: KafkaClient, read: () => Promise<Out
   const send = (calls: readonly null[]): Promise<Output[]> => read().then((output) => calls.map(() => output));
   const batches = new TurnBatches<null, Output>(kafka, { itemsMax: Infinity, send });
   return () => batches.add(null);
+}
+
+/**
+ * For an expensive read. Calls with the same key that come while a read is running share a later one, so no call gets a result that
+ * was read before it. The key must name everything that the result depends on, including whose permissions apply.
+ */
+export type SharedReads<Output> = (key: string, read: () => Promise<Output>) => Promise<Output>;
+
+export function sharedReads<Output>(clock: KafkaClient['ports']['clock']): SharedReads<Output> {
+  const batches = new TurnBatches<{ readonly key: string; read(): Promise<Output> }, Output>(
+    { ports: { clock } },
+    {
+      keyOf: ({ key }) => key,
+      itemsMax: Infinity,
+      linger: READ_LINGER,
+      send: (calls) => calls[0].read().then((output) => calls.map(() => output)),
+    },
+  );
+  return (key, read) => batches.add({ key, read });
 }

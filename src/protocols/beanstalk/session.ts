@@ -18,9 +18,9 @@ import { Reservations } from './reservations.ts';
 import { NOT_FOUND, notFoundOr, withBody, yamlList } from './responses.ts';
 import type { Response } from './responses.ts';
 import { DEFAULT_TUBE } from './server-state.ts';
-import type { ClientState, ServerState } from './server-state.ts';
+import type { ClientState, ServerState, Tubes } from './server-state.ts';
 import { jobStats, listTubes, serverStats, tubeStats } from './stats.ts';
-import { countsOf, declareTube, forgetPause, isInUse, notATube, sourceOf } from './tubes.ts';
+import { allTubes, countsOf, declareTube, forgetPause, isInUse, notATube, sourceOf } from './tubes.ts';
 
 const WATCHED_MAX = 1000;
 /** What a watched tube takes here and in the consumer. */
@@ -111,12 +111,17 @@ export class Session {
     'kick-job': ({ id }) => this.#atJob(id, (place) => this.#kickJob(place)),
     'stats-job': ({ id }) => this.#withJob(id, (job, topic) => jobStats(id, topic, job, this.#server.clock.wallNow())),
     'stats-tube': ({ tube }) => tubeStats(this.#server, this.#operations, tube),
-    stats: () => serverStats(this.#server, this.#queues, this.#operations),
-    'list-tubes': () => listTubes(this.#server, this.#queues, this.#operations),
+    stats: async () => serverStats(this.#server, await this.#allTubes()),
+    'list-tubes': async () => listTubes(this.#server, await this.#allTubes()),
     'list-tube-used': () => `USING ${this.#client.used}`,
     'list-tubes-watched': () => yamlList(this.#client.watched),
     'pause-tube': (command) => this.#pause(command),
   };
+
+  #allTubes(): Promise<Tubes> {
+    const { host } = this.#connection.login.caller;
+    return this.#server.tubeReads(host, () => allTubes(this.#server, this.#queues, this.#operations));
+  }
 
   #use(tube: string): Response {
     this.#client.used = tube;

@@ -6,13 +6,13 @@
 import { readOptions } from '../../message/index.ts';
 import type { Operations } from '../../queue/operations/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
-import type { Counts, PeekedMessage, Queues } from '../../queue/service/index.ts';
+import type { Counts, PeekedMessage } from '../../queue/service/index.ts';
 import { VERSION } from '../../version.ts';
 import type { CommandName } from './command-reader.ts';
 import { NOT_FOUND, yamlList, yamlMap } from './responses.ts';
 import type { Response } from './responses.ts';
-import type { ServerState } from './server-state.ts';
-import { allTubes, countsOf, existingTubes, isInUse } from './tubes.ts';
+import type { ServerState, Tubes } from './server-state.ts';
+import { countsOf, existingTubes, isInUse } from './tubes.ts';
 
 const COUNTED: readonly CommandName[] = [
   'put',
@@ -94,13 +94,11 @@ export async function tubeStats(server: ServerState, operations: Operations, tub
   });
 }
 
-export async function listTubes(server: ServerState, queues: Queues, operations: Operations): Promise<Response> {
-  const all = await allTubes(server, queues, operations);
+export function listTubes(server: ServerState, all: Tubes): Response {
   return all.kind === 'error' ? all : yamlList(existingTubes(server, all.value));
 }
 
-export async function serverStats(server: ServerState, queues: Queues, operations: Operations): Promise<Response> {
-  const all = await allTubes(server, queues, operations);
+export function serverStats(server: ServerState, all: Tubes): Response {
   if (all.kind === 'error') return all;
   const tubes = [...all.value.values()].flat();
   const { config, ports, incarnation } = server.node.options;

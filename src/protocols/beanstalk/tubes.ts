@@ -6,7 +6,7 @@ import type { Counts, QueueError, Queues, Result, Source } from '../../queue/ser
 import { isTubeName } from './command-reader.ts';
 import { PARTITIONS_MAX } from './job-ids.ts';
 import { DEFAULT_TUBE } from './server-state.ts';
-import type { ServerState } from './server-state.ts';
+import type { ServerState, Tubes } from './server-state.ts';
 
 /** beanstalkd has no delivery limit and no backoff. */
 const TUBE_CONFIGS = { 'queue.delivery.limit': '-1', 'queue.dead.letter': 'bury', 'queue.retry.schedule': '0s' };
@@ -68,11 +68,7 @@ export function existingTubes(server: ServerState, all: ReadonlyMap<string, read
 }
 
 /** The queues that can be tubes. */
-export async function allTubes(
-  { ids, node }: ServerState,
-  queues: Queues,
-  operations: Operations,
-): Promise<Result<Map<string, readonly Counts[]>>> {
+export async function allTubes({ ids, node }: ServerState, queues: Queues, operations: Operations): Promise<Tubes> {
   const refusal = node.serving.listingRefusal;
   if (refusal !== null) return refusal;
   const names = queues

@@ -1,12 +1,12 @@
 /** The beanstalkd listener on a simulated node: ordering of pipelined commands, timing, ACLs, quotas and connection limits. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { BeanstalkClient, putCommand as put } from '../../../chaos/wire/index.ts';
 import { ImportAdmin } from '../../../src/client/index.ts';
 import { createServer } from '../../../src/protocols/beanstalk/index.ts';
 import { tell } from '../../rigs/story.ts';
 
-function story(settings, plot) {
-  return tell({ nodes: 1, settings }, async ({ cluster }) => {
+function story(settings, plot, nodes = 1) {
+  return tell({ nodes, settings }, async ({ cluster }) => {
     const { node } = cluster.node(1);
     const [config] = cluster.config(1, ['protocols=beanstalk', 'beanstalk.principal=User:jobs']).protocols;
     await cluster.wait(createServer(node, config).start());
@@ -84,3 +84,19 @@ it('clients have the ACLs and quotas of the configured principal', () =>
     expect(early.length).toBeLessThan(6);
     expect([...early, ...(await client.send([], 7000))]).toEqual(Array.from({ length: 8 }, () => 'INSERTED'));
   }));
+
+it('concurrent lists of tubes share their counts, and see the puts before them', () =>
+  story(
+    [],
+    async ({ cluster, connect }) => {
+      const [producer, clients] = [await connect(), []];
+      while (clients.length < 10) clients.push(await connect());
+      await producer.send(['use a', put('x'), 'use b', put('x'), 'use default'], 1000);
+      using stats = vi.spyOn(cluster.node(1).node.queues.calls, 'stats');
+      const lists = await cluster.wait(Promise.all(clients.map((client) => client.request('list-tubes'))));
+      expect(lists.map(({ body }) => body)).toEqual(clients.map(() => '---\n- default\n- a\n- b\n'));
+      expect(stats.mock.calls.length).toBeLessThan(clients.length);
+      expect((await producer.send(['use a', put('x'), 'stats'])).at(-1)).toContain('current-jobs-ready: 3\n');
+    },
+    3,
+  ));

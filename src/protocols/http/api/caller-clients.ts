@@ -4,6 +4,7 @@ import { KafkaClient, Producer } from '../../../client/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { Caller } from '../../../security/index.ts';
 import type { NodeServices } from '../../index.ts';
+import { MergingClient } from './merging-client.ts';
 import { relayNetwork, THIS_NODE } from './relay-network.ts';
 
 interface KeptProducer {
@@ -31,13 +32,13 @@ export class CallerClients {
   }
 
   /** The caller closes it. */
-  open({ principal, host }: Caller, timeoutMs: number): KafkaClient {
+  open({ principal, host }: Caller, timeoutMs: number, mergesLookups = false): KafkaClient {
     const { config, ports } = this.#node.options;
     // Handlers order requests by their remote address, so each client gets a port number that no socket has.
     const remote = `${host.includes(':') ? `[${host}]` : host}:${config.node}${String(++this.#opened).padStart(12, '0')}`;
     const listener = present(config.listeners[0], 'a listener').name;
     const network = relayNetwork(this.#node, { principal, remote, listener });
-    return new KafkaClient(
+    return new (mergesLookups ? MergingClient : KafkaClient)(
       { clock: ports.clock, random: ports.random.fork(`http ${this.#opened}`), network },
       {
         bootstrap: [THIS_NODE],

@@ -48,6 +48,8 @@ interface Described<Query extends TObject, Body extends TSchema, Result extends 
   readonly changesNothing?: true;
   /** It may wait for long, and counts against the limit of streams. */
   readonly waits?: true;
+  /** It reads many groups or topics at once, so its `kafka()` is a `MergingClient`. */
+  readonly mergesLookups?: true;
   readonly query?: Query;
   readonly body?: Body;
   /** Makes the body from bytes that are not sent as `application/json`. */

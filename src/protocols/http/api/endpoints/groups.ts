@@ -19,6 +19,7 @@ import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint, matchRank, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { groupInstance } from '../instances.ts';
+import { MERGED_MAX } from '../merging-client.ts';
 import { refuseMirroredGroup } from '../mirrored-changes.ts';
 import { caveatIf, caveats } from '../outcomes.ts';
 import type { Caveat } from '../outcomes.ts';
@@ -26,7 +27,7 @@ import { namesOf } from '../queue-calls.ts';
 import { Done, Group, Groups, input, Name, oneOf, Page, Rebalances, Search, Seek, Sought } from '../schemas/index.ts';
 import { parsePosition, selectPartitions } from './records.ts';
 
-const CONCURRENT_GROUPS = 8;
+const FEW = 8;
 /** Finding the groups of a topic asks the coordinator of every group. */
 const PROBED_MAX = 5000;
 
@@ -111,6 +112,7 @@ async function readersOf<Row extends { readonly group: string }>(
   const found = await mapFew(
     rows,
     async ({ group }) => call.request.isGone?.() !== true && orClientError(reads(call.kafka(), group, topic)),
+    MERGED_MAX,
   );
   return rows.filter((_, at) => {
     const result = found[at];
@@ -144,13 +146,14 @@ async function progressOf(kafka: KafkaClient, image: MetadataImage, group: strin
 export async function mapFew<Item, Result>(
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,
+  atOnce = FEW,
 ): Promise<Result[]> {
   const results: Result[] = [];
   const queue = items.entries();
   const worker = async (): Promise<void> => {
     for (const [at, item] of queue) results[at] = await work(item);
   };
-  await Promise.all(Array.from({ length: CONCURRENT_GROUPS }, worker));
+  await Promise.all(Array.from({ length: atOnce }, worker));
   return results;
 }
 
@@ -168,6 +171,7 @@ const list = endpoint({
     ...Page,
   }),
   returns: Groups,
+  mergesLookups: true,
   async handle(call) {
     const kafka = call.kafka();
     const nodes = [...(await kafka.refresh([])).brokers.keys()];
@@ -179,16 +183,20 @@ const list = endpoint({
       .filter(({ group }) => group.toLowerCase().includes(search.toLowerCase()))
       .sort((left, right) => rank(left.group) - rank(right.group) || (left.group < right.group ? -1 : 1));
     const all = only === undefined ? named : await readersOf(call, named, only);
-    const groups = await mapFew(pageOf(all, call.query), async (row) => {
-      const unknown = (error: string | null) => ({
-        ...{ ...row, members: null, topics: [], lag: null, error },
-        caveats: caveats({ lag: caveatIf(error !== null, 'incomplete', error ?? '') }),
-      });
-      if (!call.query.lag) return unknown(null);
-      if (call.request.isGone?.() === true) return unknown('the client has gone');
-      const progress = await orClientError(progressOf(kafka, call.node.image(), row.group, only));
-      return progress instanceof ClientError ? unknown(progress.message) : { ...row, ...progress };
-    });
+    const groups = await mapFew(
+      pageOf(all, call.query),
+      async (row) => {
+        const unknown = (error: string | null) => ({
+          ...{ ...row, members: null, topics: [], lag: null, error },
+          caveats: caveats({ lag: caveatIf(error !== null, 'incomplete', error ?? '') }),
+        });
+        if (!call.query.lag) return unknown(null);
+        if (call.request.isGone?.() === true) return unknown('the client has gone');
+        const progress = await orClientError(progressOf(kafka, call.node.image(), row.group, only));
+        return progress instanceof ClientError ? unknown(progress.message) : { ...row, ...progress };
+      },
+      MERGED_MAX,
+    );
     return {
       total: all.length,
       groups: groups.map((row) => ({ ...row, topicNames: row.topics.map((topic) => namesOf(call, topic)) })),

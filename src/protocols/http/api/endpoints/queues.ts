@@ -2,6 +2,8 @@
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { inSlices, mapRows, sortRows } from '../../../../../storage/index.ts';
+import { sharedReads } from '../../../../client/index.ts';
+import type { SharedReads } from '../../../../client/index.ts';
 import { QUEUE_MODE, queueMode, subscriptionsOf } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { finishedCounts, PURGED_STATES } from '../../../../message/index.ts';
@@ -216,6 +218,8 @@ const list = endpoint({
   },
 });
 
+const TOTALS = new WeakMap<ApiCall['node'], SharedReads<readonly Static<typeof Queue>[]>>();
+
 const totals = endpoint({
   method: 'GET',
   path: '/queue-totals',
@@ -226,7 +230,11 @@ const totals = endpoint({
   returns: QueueTotals,
   async handle(call) {
     await queuesOf(call);
-    const queues = await describeAll(call, await matchingQueues(call));
+    const { node, caller, query } = call;
+    const shared = TOTALS.getOrInsertComputed(node, () => sharedReads(node.options.ports.clock));
+    const queues = await shared(JSON.stringify([caller.principal, caller.host, query]), async () =>
+      describeAll(call, await matchingQueues(call)),
+    );
     const total = (state: 'ready' | 'acquired' | 'delayed' | 'buried' | 'waiting' | 'deadLetters') => {
       const countOf = (queue: Static<typeof Queue>, each: Static<typeof Subscription>): number => {
         if (state === 'deadLetters') return holdsLetters(queue, each) ? each.accounting.pending : 0;
