@@ -13,6 +13,71 @@ interface Held {
   readonly waitId: string;
 }
 
+type Send = (method: string, path: string, body?: string) => Promise<unknown>;
+type Post = (path: string, body?: object) => Promise<unknown>;
+
+function workerCalls(jobs: JobMaker, call: Send, post: Post): Interface['operations'] {
+  const receive = (name: string, max: number): Promise<unknown> => post(`/queues/${name}/receive?wait=10s&max=${max}`);
+  const onHeld = (
+    use: (name: string, job: Held) => Promise<unknown>,
+    state: 'ready' | 'resumed' = 'ready',
+  ): Operation => ({
+    async prepare(name, count) {
+      await jobs[state](name, count);
+      const held: Held[] = [];
+      while (held.length < count) held.push(...((await receive(name, 1000)) as { messages: Held[] }).messages);
+      return forEach(held, (job) => use(name, job));
+    },
+  });
+  return {
+    'POST receive': { prepare: (name, count) => jobs.ready(name, count).then(() => () => receive(name, 1)) },
+    'POST settle': onHeld((name, { receipt }) => post(`/queues/${name}/settle`, { receipts: [receipt] })),
+    'POST settle, postpone': onHeld((name, { receipt }) =>
+      post(`/queues/${name}/settle`, { receipts: [receipt], action: 'postpone', duration: '1h' }),
+    ),
+    'POST wait': onHeld((name, { receipt }) =>
+      post(`/queues/${name}/wait`, { receipt, stage: 'next', children: [{ queue: 'queue-0', value: BODY }] }),
+    ),
+    'GET children': onHeld(
+      (name, { waitId }) => call('GET', `/queues/${name}/children?waitId=${encodeURIComponent(waitId)}`),
+      'resumed',
+    ),
+    'GET events': {
+      async prepare(name) {
+        const { held } = await jobs.held(name, 100);
+        const { next } = (await call('GET', `/queues/${name}/events`)) as { readonly next: string };
+        await Promise.all(held.map((job) => job.ack()));
+        return () => call('GET', `/queues/${name}/events?limit=1&from=${encodeURIComponent(next)}`);
+      },
+    },
+  };
+}
+
+function consoleCalls(jobs: JobMaker, call: Send, post: Post): Interface['operations'] {
+  const onWaiting = (path: (name: string, offset: number | null) => string): Operation => ({
+    prepare: async (name, count) =>
+      forEach((await jobs.waiting(name, count)).sent, ({ offset }) => call('GET', path(name, offset))),
+    atOnce: 100,
+  });
+  const preview = (path: string, body?: object): Operation => ({
+    prepare: () => () => post(`/preview/${path}`, body),
+    atOnce: 20,
+  });
+  return {
+    'GET relatives': onWaiting((name, offset) => `/jobs/${name}/relatives?partition=0&offset=${offset}`),
+    'GET tree': onWaiting((name, offset) => `/queues/${name}/tree?partition=0&offset=${offset}`),
+    'GET parents': onWaiting((name, offset) => `/jobs/${name}/parents?ids=0:${offset}`),
+    'preview a deletion': preview('topics/backlog/delete'),
+    'preview configs': preview('topics/backlog/configs', { 'queue.ttl.ms': '1s' }),
+    'preview cluster configs': preview('cluster/configs', { 'log.retention.ms': '1s' }),
+    'preview a purge': preview('queues/backlog/purge'),
+    'preview a cancellation': preview('queues/backlog/cancel', { partition: 0, offset: 50 }),
+    'preview a policy': preview('policies', { name: 'short', pattern: '.*', definition: { 'max-length': 1 } }),
+    'preview an exchange deletion': preview('exchanges/by-topic/delete'),
+    'preview a group deletion': preview('groups/group-0/delete'),
+  };
+}
+
 export function httpCalls({ cluster, client }: Site): Interface {
   const agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS });
   const call = (method: string, path: string, body = ''): Promise<unknown> =>
@@ -38,65 +103,15 @@ export function httpCalls({ cluster, client }: Site): Interface {
         post(`/queues/${name}/${route}`, { partition, offset }),
       ),
   });
-  const receive = (name: string, max: number): Promise<unknown> => post(`/queues/${name}/receive?wait=10s&max=${max}`);
-  const onHeld = (
-    use: (name: string, job: Held) => Promise<unknown>,
-    state: 'ready' | 'resumed' = 'ready',
-  ): Operation => ({
-    async prepare(name, count) {
-      await jobs[state](name, count);
-      const held: Held[] = [];
-      while (held.length < count) held.push(...((await receive(name, 1000)) as { messages: Held[] }).messages);
-      return forEach(held, (job) => use(name, job));
-    },
-  });
-  const onWaiting = (path: (name: string, offset: number | null) => string): Operation => ({
-    prepare: async (name, count) =>
-      forEach((await jobs.waiting(name, count)).sent, ({ offset }) => call('GET', path(name, offset))),
-    atOnce: 100,
-  });
-  const preview = (path: string, body?: object): Operation => ({
-    prepare: () => () => post(`/preview/${path}`, body),
-    atOnce: 20,
-  });
   const operations: Interface['operations'] = {
     'POST records': { prepare: () => () => call('POST', '/topics/topic-1/records', BODY) },
     'POST to an exchange': {
       prepare: () => () => call('POST', '/exchanges/by-topic/messages?routingKey=t1.new', BODY),
     },
-    'POST receive': { prepare: (name, count) => jobs.ready(name, count).then(() => () => receive(name, 1)) },
-    'POST settle': onHeld((name, { receipt }) => post(`/queues/${name}/settle`, { receipts: [receipt] })),
-    'POST settle, postpone': onHeld((name, { receipt }) =>
-      post(`/queues/${name}/settle`, { receipts: [receipt], action: 'postpone', duration: '1h' }),
-    ),
-    'POST wait': onHeld((name, { receipt }) =>
-      post(`/queues/${name}/wait`, { receipt, stage: 'next', children: [{ queue: 'queue-0', value: BODY }] }),
-    ),
-    'GET children': onHeld(
-      (name, { waitId }) => call('GET', `/queues/${name}/children?waitId=${encodeURIComponent(waitId)}`),
-      'resumed',
-    ),
-    'GET events': {
-      async prepare(name) {
-        const { held } = await jobs.held(name, 100);
-        const { next } = (await call('GET', `/queues/${name}/events`)) as { readonly next: string };
-        await Promise.all(held.map((job) => job.ack()));
-        return () => call('GET', `/queues/${name}/events?limit=1&from=${encodeURIComponent(next)}`);
-      },
-    },
+    ...workerCalls(jobs, call, post),
+    ...consoleCalls(jobs, call, post),
     'POST remove': onJobs('remove', (name, count) => jobs.settled(name, count, 'ack')),
-    'GET relatives': onWaiting((name, offset) => `/jobs/${name}/relatives?partition=0&offset=${offset}`),
-    'GET tree': onWaiting((name, offset) => `/queues/${name}/tree?partition=0&offset=${offset}`),
-    'GET parents': onWaiting((name, offset) => `/jobs/${name}/parents?ids=0:${offset}`),
     'GET a job of any queue': get('/jobs?id=j1', 20),
-    'preview a deletion': preview('topics/backlog/delete'),
-    'preview configs': preview('topics/backlog/configs', { 'queue.ttl.ms': '1s' }),
-    'preview cluster configs': preview('cluster/configs', { 'log.retention.ms': '1s' }),
-    'preview a purge': preview('queues/backlog/purge'),
-    'preview a cancellation': preview('queues/backlog/cancel', { partition: 0, offset: 50 }),
-    'preview a policy': preview('policies', { name: 'short', pattern: '.*', definition: { 'max-length': 1 } }),
-    'preview an exchange deletion': preview('exchanges/by-topic/delete'),
-    'preview a group deletion': preview('groups/group-0/delete'),
     'POST cancel': onJobs('cancel', (name, count) => jobs.ready(name, count)),
     'POST promote': onJobs('promote', (name, count) => jobs.delayed(name, count)),
     'POST retry': onJobs('retry', (name, count) => jobs.settled(name, count, 'bury')),
