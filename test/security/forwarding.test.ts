@@ -84,6 +84,28 @@ it('a TTL cannot move the messages of an unreadable queue into a readable one', 
   expect(await alter('incrementalAlterConfigs', 2, 'pay', { 'queue.ttl.ms': '1' })).toEqual([]);
 });
 
+it('concurrent redrives keep their own permissions and audit lines', async () => {
+  await cluster.setAcls(OWN);
+  await create('own.letters', {});
+  const configs = { 'queue.dead.letter.topic': 'own.letters', 'queue.ttl.ms': '1' };
+  await cluster.wait(queues().internal.declare('own.jobs', { configs }));
+  for (let count = 0; count < 6; count += 1) await cluster.wait(queues().internal.publish('own.jobs', { value: null }));
+  await cluster.run(1000);
+  await cluster.setAcls([...OWN, acl('read', 'topic', 'own.letters', { principal: 'User:bob' })]);
+  cluster.takeAudit();
+  const bob = cluster.node(1).node.operations.as({ ...ALICE, principal: 'User:bob' }, 'test');
+  const calls = [bob, operations(), bob, operations()].map((each) =>
+    each.run('redrive', { topic: 'own.letters' }, { max: 1 }),
+  );
+  const [denial, moved] = [
+    { code: 'denied', message: expect.stringContaining('own.jobs') },
+    { value: { redriven: 1 } },
+  ];
+  expect(await cluster.wait(Promise.all(calls))).toMatchObject([denial, moved, denial, moved]);
+  const line = { principal: 'User:alice', change: 'redrive 1 messages from queue own.letters', result: 'ok' };
+  expect(cluster.takeAudit('change')).toMatchObject([line, line]);
+});
+
 it('a forged origin is not redriven, and a half message needs both permissions', async () => {
   await cluster.setAcls(OWN);
   await create('own.dlq', {});

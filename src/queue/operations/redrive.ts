@@ -5,6 +5,7 @@
  * idempotent, so a retried call moves no further messages. The leader also remembers the result of each run's last step, for a
  * client that repeats it.
  */
+import { millis } from '../../../raft/index.ts';
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, errorGroupKey, filterHeaders, readDeadLetter } from '../../message/index.ts';
@@ -13,7 +14,16 @@ import { hasFields, isCount } from '../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import { notedProgress, noteProgress, QUEUE_GROUP } from '../engine/index.ts';
 import type { Subscription } from '../engine/index.ts';
-import { clientTopic, denied, LEADERSHIP_LOST, mapResult, notWithin, ok, queueError } from '../service/index.ts';
+import {
+  clientTopic,
+  denied,
+  LEADERSHIP_LOST,
+  mapResult,
+  notWithin,
+  ok,
+  payloadBytes,
+  queueError,
+} from '../service/index.ts';
 import type { LeaderCall, MessageId, QueueError, Result } from '../service/index.ts';
 import { newRunId } from './bulk-run.ts';
 import type { Call, Operation, OperationContext } from './operation.ts';
@@ -50,6 +60,8 @@ export interface RedriveProgress {
 const PAGE_MESSAGES = 1000;
 const PAGE_BYTES = 4 << 20;
 const RUN_ID_LENGTH_MAX = 32;
+/** The longest wait for other steps, so that their timeouts do not add up while a partition has no leader. */
+const TURN_WAIT = millis(1000);
 
 /** What is left of one partition. */
 type Range = readonly [partition: number, from: number, end: number];
@@ -63,9 +75,14 @@ interface ListRequest {
   readonly errorKey?: string;
 }
 
+interface Candidate {
+  readonly offset: number;
+  /** Null if the message is not a dead letter. */
+  readonly origin: string | null;
+}
+
 interface Page {
-  /** `origin` is null if the message is not a dead letter. */
-  readonly candidates: readonly { readonly offset: number; readonly origin: string | null }[];
+  readonly candidates: readonly Candidate[];
   /** Null at the end of the range. */
   readonly next: number | null;
 }
@@ -92,32 +109,32 @@ function errorKeyOf({ headers }: LogRecord): string | null {
   return letter && errorGroupKey(letter.error ?? { name: letter.reason, message: '' });
 }
 
-/** The offsets up to the one that makes `max` candidates, if no filter drops any. */
-function enoughOf(subscription: Subscription, offsets: readonly number[], max: number): readonly number[] {
-  let found = 0;
-  const at = offsets.findIndex((offset) => {
-    const state = subscription.info(offset)?.state;
-    return state !== undefined && state !== 'forwarding' && ++found === max;
-  });
-  return at < 0 ? offsets : offsets.slice(0, at + 1);
-}
-
+/** It reads `max` messages first, and twice as many each time that the filters have left too few. */
 async function list(subscription: Subscription, request: ListRequest): Promise<Page | null> {
   const { from, end, max, errorKey } = request;
+  const filter = compileSqlFilter(request.filter);
+  if (filter.kind === 'invalid') return null;
   const unfinished = request.offsets ?? subscription.list(null, from, PAGE_MESSAGES).map(({ offset }) => offset);
   const offsets = unfinished.filter((offset) => offset >= from && offset < end);
-  const read = request.filter === '' && errorKey === undefined ? enoughOf(subscription, offsets, max) : offsets;
-  const messages = await subscription.peek(read, PAGE_BYTES);
-  const filter = compileSqlFilter(request.filter);
-  if (messages === null || filter.kind === 'invalid') return null;
-  const candidates = messages
-    .filter(({ state, record }) => state !== 'forwarding' && filter.matches(filterHeaders(record)))
-    .filter(({ record }) => errorKey === undefined || errorKeyOf(record) === errorKey)
-    .slice(0, max)
-    .map(({ offset, record }) => ({ offset, origin: readDeadLetter(record.headers)?.origin.topic ?? null }));
-  const last = (candidates.length === max ? candidates : messages).at(-1)?.offset ?? read.at(-1);
-  const isAll = last === undefined || (last === offsets.at(-1) && offsets.length < PAGE_MESSAGES);
-  return { candidates, next: isAll ? null : last + 1 };
+  const isInQueue = (offset: number): boolean => (subscription.info(offset)?.state ?? 'forwarding') !== 'forwarding';
+  const candidates: Candidate[] = [];
+  let [unread, room, next] = [offsets, PAGE_BYTES, from];
+  for (let count = max; unread.length > 0 && candidates.length < max && room > 0; count *= 2) {
+    const read = unread.values().filter(isInQueue).take(count).toArray();
+    const messages = await subscription.peek(read, room);
+    if (messages === null) return null;
+    if (messages.length === 0) next = (read.at(-1) ?? unread.at(-1) ?? next) + 1;
+    for (const { offset, state, record } of messages) {
+      [next, room] = [offset + 1, room - payloadBytes(record)];
+      if (state === 'forwarding' || !filter.matches(filterHeaders(record))) continue;
+      if (errorKey !== undefined && errorKeyOf(record) !== errorKey) continue;
+      if (candidates.push({ offset, origin: readDeadLetter(record.headers)?.origin.topic ?? null }) === max) break;
+    }
+    unread = offsets.slice(offsets.findLastIndex((offset) => offset < next) + 1);
+  }
+  // A closed subscription looks empty.
+  if (subscription.closed) return null;
+  return { candidates, next: unread.length === 0 && offsets.length < PAGE_MESSAGES ? null : next };
 }
 
 async function markOnce(subscription: Subscription, request: MarkRequest): Promise<Marked | null> {
@@ -177,6 +194,8 @@ export class Redrive {
   readonly #end: LeaderCall<null, number>;
   readonly #list: LeaderCall<ListRequest, Page>;
   readonly #markOnce: LeaderCall<MarkRequest, Marked>;
+  /** The last turn of each selection for which a step is running. */
+  readonly #turns = new Map<string, Promise<void>>();
 
   constructor(context: OperationContext) {
     this.#context = context;
@@ -211,29 +230,44 @@ export class Redrive {
     const [partition, from, end] = range;
     const offsets = options.ids?.flatMap((id) => (id.partition === partition ? [id.offset] : []));
     const sorted = offsets === undefined ? null : [...new Set(offsets)].sort((left, right) => left - right);
-    const page = await this.#list(
-      { topicId, partition },
-      {
-        from,
-        end,
-        max: options.max,
-        offsets: sorted,
-        filter: options.filter ?? '',
-        ...(error && { errorKey: errorGroupKey(error) }),
-      },
-    );
-    if (page.kind === 'error') return page;
-    const { candidates, next } = page.value;
-    const movable = this.#movable(access, candidates);
-    if (movable.kind === 'error') return movable;
-    const step = options.step ?? { run: newRunId(this.#context), number: 0 };
-    const left = { skipped: candidates.length - movable.value.length, from: next ?? end, end };
-    const marked = await this.#markOnce({ topicId, partition }, { ...step, ...left, offsets: movable.value });
+    const target = { topicId, partition };
+    const selection = {
+      offsets: sorted,
+      filter: options.filter ?? '',
+      ...(error && { errorKey: errorGroupKey(error) }),
+    };
+    const sent = await this.#inTurn(JSON.stringify([target, selection]), async () => {
+      const page = await this.#list(target, { from, end, max: options.max, ...selection });
+      if (page.kind === 'error') return page;
+      const { candidates, next } = page.value;
+      const movable = this.#movable(access, candidates);
+      if (movable.kind === 'error') return movable;
+      const step = options.step ?? { run: newRunId(this.#context), number: 0 };
+      const left = { skipped: candidates.length - movable.value.length, from: next ?? end, end };
+      // The leader gets the mark before the next list, so the turn need not wait for its commit.
+      return ok(this.#markOnce(target, { ...step, ...left, offsets: movable.value }));
+    });
+    const marked = sent.kind === 'error' ? sent : await sent.value;
     return mapResult(marked, ([redriven, skipped, ...unread]) => ({
       redriven,
       skipped,
       cursor: encodeCursor(unread[0] >= unread[1] ? rest : [[partition, ...unread], ...rest], topicId),
     }));
+  }
+
+  /** Steps that select the same messages would all list the same ones, and only one could move them. Turns only save that work. */
+  async #inTurn<Value>(selection: string, work: () => Promise<Value>): Promise<Value> {
+    const [previous, turn] = [this.#turns.get(selection), Promise.withResolvers<void>()];
+    this.#turns.set(selection, turn.promise);
+    const timer = this.#context.clock.setTimer(TURN_WAIT, turn.resolve);
+    try {
+      await previous;
+      return await work();
+    } finally {
+      timer.cancel();
+      turn.resolve();
+      if (this.#turns.get(selection) === turn.promise) this.#turns.delete(selection);
+    }
   }
 
   async #ranges(topicId: string, partitions: readonly number[]): Promise<Result<readonly Range[]>> {

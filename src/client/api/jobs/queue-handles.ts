@@ -56,7 +56,7 @@ import type {
   Subscription,
   WorkOptions,
 } from './queue-types.ts';
-import { redrive } from './redrive.ts';
+import { holdersFor, redrive } from './redrive.ts';
 import type { JobInTree, JobPage, JobRef, ListOptions, ResultOptions } from './result-types.ts';
 import type { Schedule, When } from './schedule-types.ts';
 import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
@@ -173,6 +173,7 @@ class SourceHandle implements Receiver {
   #waiter: ResultWaiter | null = null;
   #receives: SharedReceives<QueueMessage> | null = null;
   #singleJobs: SingleJobs | null = null;
+  #holders: (() => ReturnType<typeof holdersFor>) | null = null;
   #description: (() => Promise<QueueDescription>) | null = null;
 
   constructor(context: QueueContext, source: QueueSource) {
@@ -346,7 +347,8 @@ class SourceHandle implements Receiver {
   }
 
   redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
-    return redrive(this.#admin, this.#source, () => this.#describe(), options);
+    this.#holders ??= sharedInTurn(this.#admin, () => holdersFor(this.#admin, this.#source, () => this.#describe()));
+    return redrive(this.#admin, this.#source, this.#holders, options);
   }
 
   pause(): Promise<void> {

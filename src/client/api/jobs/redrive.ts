@@ -24,7 +24,7 @@ function originFilter({ topic, group }: QueueSource): string {
 }
 
 /** Null if `source` holds the dead letters itself. Those of a topic's consumer cannot be moved, but must count as skipped. */
-async function holdersFor(
+export async function holdersFor(
   kafka: KafkaClient,
   source: QueueSource,
   describe: () => Promise<SubscriptionCounts>,
@@ -58,7 +58,7 @@ function placesOf(ids: unknown): readonly MessagePlace[] {
 export async function redrive(
   kafka: KafkaClient,
   source: QueueSource,
-  describe: () => Promise<SubscriptionCounts>,
+  findHolders: () => ReturnType<typeof holdersFor>,
   options: RedriveOptions,
 ): Promise<RedriveResult> {
   checkOptions('redrive', options, ['max', 'ids', 'where', 'onProgress']);
@@ -66,7 +66,7 @@ export async function redrive(
   const max = options.max === undefined ? Infinity : integer('max', options.max, 1, Number.MAX_SAFE_INTEGER);
   const conditions = options.where === undefined ? [] : [`(${text('where', options.where)})`];
   const places = options.ids === undefined ? undefined : placesOf(options.ids);
-  const holders = await holdersFor(kafka, source, describe);
+  const holders = await findHolders();
   const queues = holders ?? [source.topic];
   const stray = places?.find(({ topic }) => !queues.includes(topic));
   if (stray !== undefined)

@@ -84,7 +84,7 @@ export class BulkRuns implements BulkSteps {
       if (position.next < end)
         position = action === 'purge' ? this.#purge(position, stuck, only) : this.#kick(position, action);
       const { next, count, cutoff = [] } = position;
-      noteProgress(subscription, run, [next, count, ...cutoff]);
+      noteProgress(subscription, run, [next, count, ...cutoff], 'bulk');
       if (!(await this.#commit())) return null;
       if (next >= end || slices === STEP_SLICES || leader.clock.now() >= deadline) return { next, end, count, max };
     }

@@ -9,6 +9,7 @@ import type { NewRecord } from '../../../../storage/batch/index.ts';
 import { buildReplayBatch, FINISHED_STATES, finishedState } from '../../../message/index.ts';
 import type { FinishedState } from '../../../message/index.ts';
 import type { ProduceOutcome } from '../../../partition/index.ts';
+import type { ProposedBatch, ProposeResult } from '../../../replication/replica/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { FinishedRun, History, HistoryPosition } from '../machine/index.ts';
 import { payloadBytes } from '../message/index.ts';
@@ -78,9 +79,10 @@ const stateOf = ({ cause, forwardCause }: FinishedRun): FinishedState => finishe
 
 export class LedHistory implements PartitionHistory {
   readonly #leader: HistoryHost;
-  /** Replays take turns, and each waits until the state reflects the batch of the one before. */
+  /** Replays take turns. A turn ends with the append, so that their batches share a commit. */
   #replays: Promise<unknown> = Promise.resolve();
-  #replayedEnd = 0;
+  /** The last batch that a replay has appended. It is acknowledged once it is committed and indexed. */
+  #replayed: { readonly end: number; readonly outcome: Promise<ProduceOutcome> } | null = null;
   readonly #erasures = new Set<{ readonly end: number; advancedAt: number }>();
   /** By run and group, oldest first. */
   readonly #eraseRuns = new Map<string, Promise<EraseOutcome | null>>();
@@ -186,9 +188,9 @@ export class LedHistory implements PartitionHistory {
   }
 
   replay(group: string, range: ReplayRange, copy: Copier): Promise<ReplayOutcome | null> {
-    const outcome = this.#replays.then(() => this.#replay(group, range, copy));
-    this.#replays = outcome;
-    return outcome;
+    const [previous, turn] = [this.#replays, Promise.withResolvers<void>()];
+    this.#replays = turn.promise;
+    return previous.then(() => this.#replay(group, range, copy, turn.resolve)).finally(turn.resolve);
   }
 
   hasExpired(): boolean {
@@ -343,9 +345,12 @@ export class LedHistory implements PartitionHistory {
     return next;
   }
 
-  async #replay(group: string, range: ReplayRange, copy: Copier): Promise<ReplayOutcome | null> {
+  /** The state has to reflect the batches of earlier replays. Its own commit then covers them, but a dry run has none. */
+  async #replay(group: string, range: ReplayRange, copy: Copier, endTurn: () => void): Promise<ReplayOutcome | null> {
     const leader = this.#leader;
-    if (leader.state.applied < this.#replayedEnd) return null;
+    const isBehind = (): boolean => leader.state.applied < (this.#replayed?.end ?? 0);
+    if (range.dryRun || isBehind()) await this.#replayed?.outcome;
+    if (isBehind()) return null;
     const subscription = leader.subscription(group);
     const candidates: Candidate[] = [];
     const scanned = this.#with(subscription, (history, _keptFrom, isKept) =>
@@ -365,7 +370,7 @@ export class LedHistory implements PartitionHistory {
     if (copies.length > 0 && !range.dryRun) {
       const append = (): Promise<ProduceOutcome> => {
         this.#noteStep(subscription, range, earlier, copies);
-        return this.#append(subscription, copies);
+        return this.#append(subscription, copies, endTurn);
       };
       let outcome = await append();
       while (outcome.kind === 'queue-full' && outcome.fit?.fits === true) {
@@ -373,7 +378,10 @@ export class LedHistory implements PartitionHistory {
         outcome = await append();
       }
       if (outcome.kind !== 'acknowledged') return outcome;
-    } else if (!range.dryRun && !(await leader.confirmLeadership(subscription.id))) return null;
+    } else if (!range.dryRun) {
+      endTurn();
+      if (!(await leader.confirmLeadership(subscription.id))) return null;
+    }
     const examined = read.messages.filter(({ record }) => record.offset < next).length;
     return {
       kind: 'replayed',
@@ -404,7 +412,7 @@ export class LedHistory implements PartitionHistory {
   }
 
   /** Like a client's publish, it is refused by a length limit, a seal and a disk that is almost full. */
-  #append(subscription: LedSubscription, copies: readonly Copy[]): Promise<ProduceOutcome> {
+  #append(subscription: LedSubscription, copies: readonly Copy[], onAppended: () => void): Promise<ProduceOutcome> {
     const { partition, clock } = this.#leader;
     const timestamp = Math.floor(clock.wallNow());
     const built = buildReplayBatch(copies.map(([, record]) => ({ ...record, timestamp })));
@@ -418,17 +426,20 @@ export class LedHistory implements PartitionHistory {
     } as const;
     const isWithdrawn = (): boolean =>
       this.#with(subscription, (history) => copies.every(([offset]) => history.at(offset) !== null)) !== true;
-    return new Promise((resolve) => {
-      partition.produce(
-        batch,
-        'all',
-        { internal: false, version: PRODUCE_VERSION, isVerified: true, admission, isWithdrawn },
-        (outcome) => {
-          if (outcome.kind !== 'queue-full')
-            this.#replayedEnd = outcome.kind === 'acknowledged' ? outcome.end : partition.logEnd;
-          resolve(outcome);
-        },
-      );
-    });
+    const { promise: outcome, resolve } = Promise.withResolvers<ProduceOutcome>();
+    const propose = (admitted: ProposedBatch): ProposeResult => {
+      const proposed = partition.replica.propose([admitted]);
+      if (proposed.kind !== 'appended') return proposed;
+      this.#replayed = { end: proposed.end, outcome };
+      onAppended();
+      return proposed;
+    };
+    partition.produce(
+      batch,
+      'all',
+      { internal: false, version: PRODUCE_VERSION, isVerified: true, admission, isWithdrawn, propose },
+      resolve,
+    );
+    return outcome;
   }
 }

@@ -5,8 +5,11 @@
 import type { Subscription } from './api.ts';
 
 const RUNS_NOTE = 'runs/progress';
-/** A run that was pushed out still ends where it should. Only the count of a step that it repeats is too low. */
-const RUNS_MAX = 16;
+/**
+ * A run that was pushed out still ends where it should, but a step that it repeats counts too few. Programs replay and redrive many
+ * single jobs at once. A purge or a kick writes the note with every slice, and so keeps it short.
+ */
+const RUNS_MAX = { bulk: 16, step: 128 } as const;
 
 type Entry = readonly [run: string, progress: readonly number[]];
 
@@ -24,7 +27,9 @@ export function noteProgress(
   subscription: Pick<Subscription, 'notes' | 'putNote'>,
   run: string,
   progress: readonly number[],
+  kind: keyof typeof RUNS_MAX = 'step',
 ): void {
-  const others = entriesOf(subscription).filter(([id]) => id !== run);
-  subscription.putNote(RUNS_NOTE, Buffer.from(JSON.stringify([...others, [run, progress]].slice(-RUNS_MAX))));
+  const entries = entriesOf(subscription);
+  const latest = [...entries.filter(([id]) => id !== run), [run, progress]];
+  subscription.putNote(RUNS_NOTE, Buffer.from(JSON.stringify(latest.slice(-Math.max(RUNS_MAX[kind], entries.length)))));
 }
