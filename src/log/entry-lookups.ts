@@ -46,14 +46,19 @@ export class EntryLookups {
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    for (const call of this.#calls) {
-      if (call.isStarted === true) continue;
+    for (let call = this.#next(); call !== undefined; call = this.#next()) {
       const last = this.#last;
       if (last !== null && last.base <= call.offset && call.offset < last.end) this.#calls.resolve(call, last);
       // A lookup that waits for a repair must not hold up the others.
       else await this.#group.repair.untilHole(call.offset, this.#read(call));
     }
     this.#isRunning = false;
+  }
+
+  /** From the start each time, because calls that wait for a repair stay in the list, and may leave it at any time. */
+  #next(): Lookup | undefined {
+    for (const call of this.#calls) if (call.isStarted !== true) return call;
+    return undefined;
   }
 
   #read(call: Lookup): Promise<void> {

@@ -102,6 +102,21 @@ describe('a log', () => {
       expect([await nodes.run(contents(log)), log.status().problems]).toEqual([ENTRIES.slice(2), []]);
   });
 
+  it.each(['read', 'get'])('serves every %s that began behind one of a lost entry', async (how) => {
+    const { nodes, logs, offsets } = await filled();
+    for (const id of nodes.ids) damage(nodes, id, 'entry-b');
+    await nodes.failure(contents(logs[0]));
+    const find = async (from: number) =>
+      how === 'get' ? logs[0].get(from) : (await logs[0].read({ from })[Symbol.asyncIterator]().next()).value;
+    const outcome = (at: number) =>
+      find(offsets[at]).then(
+        ({ data }) => text(data),
+        ({ code }) => code,
+      );
+    const outcomes = await nodes.run(Promise.all([1, 2, 3, 0].map(outcome)));
+    expect(outcomes).toEqual(['damaged', 'entry-c', 'entry-d', 'entry-a']);
+  });
+
   it('serves no entry that no list proves, and names no command of the broker', async () => {
     const nodes = new SimNodes('repair', 1, UNSAVED);
     const first = await nodes.open(1);
