@@ -84,7 +84,7 @@ export const FeatureLevel = {
   /**
    * Not released yet.
    * - The calls that replace `kafka.call` and `http.call`: see `Method.legacy`.
-   * - The directory `queue-backlog`.
+   * - The directory `queue-backlog`, and the notes `runs/pages` and `runs/page/*`.
    * - Jobs: the labels in outcomes, events and statuses, the control entry `remove`, the event `failed-parent` of a consume stream, and
    *   the calls `letters-*` and `remove-finished`.
    * - Child jobs: the policy `bury`, the slot of its claims, and the calls `repair-*`.

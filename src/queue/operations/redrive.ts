@@ -137,7 +137,7 @@ async function list(subscription: Subscription, request: ListRequest): Promise<P
   return { candidates, next: unread.length === 0 && offsets.length < PAGE_MESSAGES ? null : next };
 }
 
-async function markOnce(subscription: Subscription, request: MarkRequest): Promise<Marked | null> {
+async function markOnce(subscription: Subscription, request: MarkRequest, wallNow: number): Promise<Marked | null> {
   const { run, number, offsets, from, end } = request;
   const [noted = -1, ...earlier] = notedProgress(subscription, run) ?? [];
   // Nobody waits for a step that its successor has overtaken.
@@ -154,7 +154,7 @@ async function markOnce(subscription: Subscription, request: MarkRequest): Promi
     from,
     end,
   ];
-  noteProgress(subscription, run, [number, ...marked]);
+  noteProgress(subscription, run, [number, ...marked], wallNow);
   return (await subscription.forward(free, 'redrive')) && marked;
 }
 
@@ -215,7 +215,11 @@ export class Redrive {
       );
     this.#end = define('redrive-end', ({ partition }) => Promise.resolve(partition.highWatermark));
     this.#list = define('redrive-list', list);
-    this.#markOnce = define('redrive-mark-once', markOnce, isMarkRequest);
+    this.#markOnce = define(
+      'redrive-mark-once',
+      (subscription, request: MarkRequest) => markOnce(subscription, request, context.clock.wallNow()),
+      isMarkRequest,
+    );
   }
 
   async step({ topic, access }: Call, options: RedriveOptions): Promise<Result<RedriveProgress>> {

@@ -187,3 +187,32 @@ it.each([1, 2, 3])('replays and counts each job once through a failover, with se
     expect(sorted(await drain(queue))).toEqual(numbers(100));
   }),
 );
+
+it.each(['redrive', 'replay', 'kick'])('counts each of 400 calls of %s that are in doubt at a failover', (call) =>
+  withClient({ nodes: 3 }, async (story) => {
+    const { cluster, run, drain } = story;
+    const how = { redrive: 'reject', replay: 'ack', kick: 'bury' }[call];
+    const { queue, sent } = await settled(story, 500, how);
+    const topic = call === 'redrive' ? 'q.dlq' : 'q';
+    const { internal } = cluster.node((cluster.leader(topic, 0) % 3) + 1).node.operations;
+    const [name, count] = {
+      redrive: ['redrive', 'redriven'],
+      replay: ['replay', 'replayed'],
+      kick: ['kickStep', 'count'],
+    }[call];
+    const send = (options) => internal.run(name, { topic }, { max: 1, ...options });
+    const steps = await run(
+      numbers(400).map(async (at) => {
+        if (call === 'redrive') return { step: { run: `run-${at}`, number: 1 } };
+        const options = call === 'kick' ? { state: 'buried' } : only(sent[at]);
+        return { ...options, cursor: (await send(options)).value.cursor };
+      }),
+    );
+    const counts = async () => (await run(steps.map(send))).map(({ value }) => value[count]);
+    expect(await counts()).toEqual(steps.map(() => 1));
+    cluster.kill(cluster.leader(topic, 0));
+    await cluster.run(15_000);
+    expect(await counts()).toEqual(steps.map(() => 1));
+    expect(await drain(queue)).toHaveLength(400);
+  }),
+);

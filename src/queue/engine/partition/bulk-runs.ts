@@ -26,7 +26,7 @@ export interface BulkHost {
     useFloor(): void;
     confirmLeadership(id: number): Promise<boolean>;
   };
-  readonly subscription: Pick<Subscription, 'id' | 'closed' | 'notes' | 'putNote' | 'commit'>;
+  readonly subscription: Pick<Subscription, 'id' | 'closed' | 'notes' | 'putNote' | 'policy' | 'commit'>;
   /** Uses the machine and asks for a turn. */
   change<T>(action: (machine: SubscriptionMachine) => T): T;
 }
@@ -84,7 +84,7 @@ export class BulkRuns implements BulkSteps {
       if (position.next < end)
         position = action === 'purge' ? this.#purge(position, stuck, only) : this.#kick(position, action);
       const { next, count, cutoff = [] } = position;
-      noteProgress(subscription, run, [next, count, ...cutoff], 'bulk');
+      noteProgress(subscription, run, [next, count, ...cutoff], leader.clock.wallNow(), 'bulk');
       if (!(await this.#commit())) return null;
       if (next >= end || slices === STEP_SLICES || leader.clock.now() >= deadline) return { next, end, count, max };
     }

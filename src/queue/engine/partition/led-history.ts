@@ -407,7 +407,12 @@ export class LedHistory implements PartitionHistory {
     copies: readonly Copy[],
   ): void {
     if ((notedProgress(subscription, `${run}`)?.[0] ?? 0) > start) return;
-    noteProgress(subscription, `${run}`, [start, earlier, copies.length, copies[0]?.[0] ?? 0]);
+    noteProgress(
+      subscription,
+      `${run}`,
+      [start, earlier, copies.length, copies[0]?.[0] ?? 0],
+      this.#leader.clock.wallNow(),
+    );
     this.#leader.flush();
   }
 
