@@ -91,6 +91,7 @@ export const FeatureLevel = {
    * - `timeoutMs` in `commit-append`, and the state memory that a node reports while its heap is nearly full.
    * - Tiered storage: `isAfterOutage` in a partition's tier, `digestSum` in its ranges, and `lossTerm` in an index.
    * - Previews: the calls `queues.linked-jobs` and `mirror.copies-group`.
+   * - The last part of a receipt of the HTTP API.
    */
   V10: 10,
 } as const;

@@ -94,3 +94,41 @@ it.each([9, 10])('keeps one wait for each poller in an idle partition, at featur
     }
   }),
 );
+
+it('refuses the receipts of a deleted queue, whatever the new one has at their offsets', () =>
+  withClient({}, async ({ client, run, cluster }) => {
+    const { ok, send } = serveApi(cluster);
+    const receive = async () => (await ok('POST /queues/q/receive?wait=5s')).messages[0];
+    const settle = (receipts, more) => send('POST /queues/q/settle', { receipts, ...more });
+    const create = () => run(client.queue('q', { partitions: 1 }));
+    await run((await create()).send('old'));
+    const old = await receive();
+    await run(client.deleteQueue('q'));
+    const queue = await create();
+    const expectRefusals = async () => {
+      for (const action of ['ack', 'retry', 'reject', 'bury', 'renew'])
+        expect(await settle([old.receipt], { action }), action).toMatchObject({ status: 409, results: ['stale'] });
+      expect(await settle([old.receipt], { result: 'old' })).toMatchObject({ status: 409 });
+      const wait = { receipt: old.receipt, stage: 'next', children: [{ queue: 'q', value: 'child' }] };
+      expect(await send('POST /queues/q/wait', wait)).toMatchObject({ status: 409 });
+    };
+    await expectRefusals();
+    await run(queue.send('new'));
+    const current = await receive();
+    expect(current.offset).toBe(old.offset);
+    await expectRefusals();
+    expect(await settle([old.receipt, current.receipt])).toMatchObject({ status: 409, results: ['stale', 'ok'] });
+    await expectRefusals();
+    expect(await settle([current.receipt])).toMatchObject({ status: 200 });
+    // The old worker's result has not become that of the new job, which finished without one.
+    expect(await send(`GET /queues/q/job?partition=0&offset=${current.offset}`)).toMatchObject({ status: 404 });
+  }));
+
+it('gives receipts that a node of 0.9.0 takes at feature level 9', () =>
+  withClient({ settings: ['feature.level.initial=9'] }, async ({ client, run, cluster }) => {
+    const { ok } = serveApi(cluster);
+    await run((await run(client.queue('q'))).send(1));
+    const [{ receipt }] = (await ok('POST /queues/q/receive?wait=5s')).messages;
+    expect(receipt).toMatch(/^\d+-\d+-\d+$/);
+    await ok('POST /queues/q/settle', { receipts: [receipt] });
+  }));

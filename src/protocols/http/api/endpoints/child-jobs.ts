@@ -14,8 +14,9 @@ import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import { accountOf, forOperation, operate, QUEUE_STATUS, queuesOf } from '../queue-calls.ts';
+import { parseReceipt, refuseOtherQueue } from '../receipts.ts';
 import { AttemptErrors, Count, Duration, input, Name, NewRecords, nullable, oneOf } from '../schemas/index.ts';
-import { DELIVERY_OPTIONS, milliseconds, parseReceipt } from './messages.ts';
+import { DELIVERY_OPTIONS, milliseconds } from './messages.ts';
 import { parseEach } from './records.ts';
 
 const { value, key, headers } = NewRecords.properties.records.items.properties;
@@ -41,7 +42,8 @@ const wait = endpoint({
   }),
   async handle(call) {
     const { stage, state, onFailure = 'fail', timeout = '24h' } = call.body;
-    const receipt = { ...parseReceipt(call.body.receipt, 'receipt'), source: { topic: call.param('topic') } };
+    const parsed = parseReceipt(call.body.receipt, 'receipt');
+    const receipt = { ...parsed.receipt, source: { topic: call.param('topic') } };
     if (Buffer.byteLength(JSON.stringify(state ?? null)) > REPORT_LIMITS.state)
       throw new ApiError(413, `state must have at most ${REPORT_LIMITS.state} bytes`);
     if (!stage.isWellFormed()) throw new ApiError(400, 'stage must be well-formed text');
@@ -66,6 +68,8 @@ const wait = endpoint({
       timeoutMs: milliseconds('timeout', timeout),
     };
     const queues = await queuesOf(call, ['producer_byte_rate', bytes]);
+    const refusal = refuseOtherQueue(call, parsed);
+    if (refusal !== null) throw new ApiError(QUEUE_STATUS[refusal.code], refusal.message);
     const committing = queues.commit({ sends, wait: request, settlements: [{ receipt, settlement: { kind: 'ack' } }] });
     call.request.connection?.work.track(committing);
     const committed = await committing;
@@ -105,7 +109,7 @@ const children = endpoint({
     next: nullable(Count, 'Null at the end.'),
   }),
   async handle(call) {
-    const [{ partition, offset, token }, { from }] = [parseReceipt(call.query.waitId, 'waitId'), call.query];
+    const [{ partition, offset, token }, { from }] = [parseReceipt(call.query.waitId, 'waitId').receipt, call.query];
     const page = await operate(call, 'children', { partition, offset, token, from, withResults: true });
     accountOf(call).charge(
       'consumer_byte_rate',

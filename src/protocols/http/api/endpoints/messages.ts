@@ -6,7 +6,7 @@ import { decodeReport, labelOf, optionHeaders, readDeadLetter, readStage } from 
 import { originFilter, recordFromJson, recordJson, reportJson, stillForwarding } from '../../../../operations/index.ts';
 import { deadLetterQueuesOf, isDeadLetterQueue, subscriptionStates } from '../../../../operations/queue-state/index.ts';
 import { millisecondsOrNull } from '../../../../platform/units/index.ts';
-import type { PeekedMessage, Receipt, Settlement, StoredMessage } from '../../../../queue/service/index.ts';
+import type { PeekedMessage, Settlement, StoredMessage } from '../../../../queue/service/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
@@ -25,6 +25,7 @@ import {
   valueOf,
   viewOf,
 } from '../queue-calls.ts';
+import { parseReceipt, receiptFormat, refuseOtherQueue } from '../receipts.ts';
 import * as schemas from '../schemas/index.ts';
 import { Count, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
 import { shownErrors } from '../shown-errors.ts';
@@ -52,14 +53,6 @@ export function milliseconds(field: string, given: string | number): number {
   if (value === null)
     throw new ApiError(400, `${field}: "${String(given).slice(0, 100)}" is not a duration such as 500ms, 30s or 1h30m`);
   return value;
-}
-
-/** The id of a wait has the same form. */
-export function parseReceipt(text: string, field = 'receipts'): Receipt {
-  const [, partition, offset, token] = (/^(\d{1,9})-(\d{1,15})-(\d{1,16})$/.exec(text) ?? []).map(Number);
-  if (partition === undefined || offset === undefined || token === undefined)
-    throw new ApiError(400, `${field}: "${text.slice(0, 100)}" is not a receipt from a receive`);
-  return { partition, offset, token };
 }
 
 /** Charges the messages to the caller's consumer quota. */
@@ -186,6 +179,7 @@ const receive = endpoint({
     };
     if (options.waitMs > WAIT_MS_MAX) throw new ApiError(400, `wait: ${wait} is longer than 60s`);
     const [queues, source] = [await queuesOf(call, ['consumer_byte_rate', 0]), sourceOf(call)];
+    const textOf = receiptFormat(call);
     const deliveries = valueOf(await asConsumer(call, source.group ?? '', queues.receive(source, options)));
     if (
       call.request.isGone?.() === true ||
@@ -200,7 +194,7 @@ const receive = endpoint({
       deliveries,
       ({ partition, offset, token, headers, attempts, lockMs, maxAttempts, isLastAttempt = false }) => ({
         ...labelOf(headers),
-        receipt: `${partition}-${offset}-${token}`,
+        receipt: textOf({ partition, offset, token }),
         ...stageJson(partition, offset, headers),
         attempts,
         lockMs,
@@ -234,7 +228,10 @@ const settle = endpoint({
     const report = settleReport(call, call.body);
     const queues = await queuesOf(call);
     const settled = Promise.all(
-      receipts.map((receipt) => queues.settle(sourceOf(call), { ...receipt, report }, settlement)),
+      receipts.map(
+        async (each) =>
+          refuseOtherQueue(call, each) ?? queues.settle(sourceOf(call), { ...each.receipt, report }, settlement),
+      ),
     );
     call.request.connection?.work.track(settled);
     const outcomes = await settled;
