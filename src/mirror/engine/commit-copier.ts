@@ -21,7 +21,8 @@ export class CommitCopier {
   copiedAt: number | null = null;
   skipped: MirrorStatus['skippedGroups'] = [];
   readonly #host: MirrorHost;
-  #known: readonly string[] = [];
+  /** Null before the first pass. */
+  #known: readonly string[] | null = null;
   /** Kept once true, so that a denied request does not fill the source's audit log. */
   #mayBeRocketMq = false;
 
@@ -29,9 +30,17 @@ export class CommitCopier {
     this.#host = host;
   }
 
-  /** Whether the last pass found commits of the group for a mirrored topic. */
-  copies(group: string): boolean {
-    return this.#known.includes(group);
+  /** Whether the last pass found commits of the group for a mirrored topic. Null before the first pass. */
+  copies(group: string): boolean | null {
+    return this.#known?.includes(group) ?? null;
+  }
+
+  /** Whether a pass would find such commits now. Rejects with `ClientError`. */
+  async wouldCopy(source: Source, mirror: Mirror, group: string): Promise<boolean> {
+    await source.client.refresh(null);
+    const selectsGroup = (each: string): boolean => each === group && source.selectsGroup(each);
+    const { commits } = await readGroups({ ...source, selectsGroup }, [], false, () => Promise.resolve(false));
+    return commits.get(group)?.some((each) => this.#isMirrored(source, mirror, each)) ?? false;
   }
 
   /** One pass. Resolves with what a promotion would have to wait for, or null. Rejects with `ClientError`. */
@@ -44,7 +53,7 @@ export class CommitCopier {
   ): Promise<string | null> {
     const host = this.#host;
     const startedAt = host.options.ports.clock.wallNow();
-    const known = this.#known.filter((group) => source.selectsGroup(group));
+    const known = (this.#known ?? []).filter((group) => source.selectsGroup(group));
     const { servesRocketMq = false } = host.coordinators.groups.options;
     const marksRocketMq = async (node: number): Promise<boolean> =>
       servesRocketMq || (this.#mayBeRocketMq ||= await mayServeRocketMq(source, node));

@@ -12,7 +12,7 @@ export function createMirrorEngine(host: MirrorHost): MirrorEngine {
   const budget = new FetchBudget();
   host.rpc.serve(PROGRESS, (name) => runners.get(name)?.progress() ?? null);
   host.rpc.serve(COPY_COMMITS, (request) => writeCommits(host, request));
-  host.rpc.serve(COPIES_GROUP, ({ mirror, group }) => runners.get(mirror)?.copiesGroup(group) === true);
+  host.rpc.serve(COPIES_GROUP, ({ mirror, group }) => runners.get(mirror)?.copiesGroup(group) ?? null);
   return {
     requests: mirrorRequests(host),
     reconcile() {

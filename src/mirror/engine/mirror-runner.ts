@@ -69,9 +69,26 @@ export class MirrorRunner {
     this.#stopSupervising();
   }
 
-  /** False on any node but the controller. */
-  copiesGroup(group: string): boolean {
-    return this.#supervision?.commits.copies(group) === true;
+  /**
+   * A new controller asks the source until its first pass, which a paused mirror never makes. Null if that fails, and on any node but
+   * the controller.
+   */
+  async copiesGroup(group: string): Promise<boolean | null> {
+    if (this.#supervision === null) return null;
+    const [{ commits }, mirror] = [this.#supervision, this.#mirror];
+    const known = commits.copies(group);
+    if (known !== null) return known;
+    let source: Source | null = null;
+    try {
+      source = await openSource(this.#host.options, mirror.name, mirror.settings);
+      return await commits.wouldCopy(source, mirror, group);
+    } catch (error) {
+      const fields = { mirror: mirror.name, error: sourceError(error) };
+      this.#host.options.ports.log.log('warn', 'mirror cannot read its source', fields);
+      return null;
+    } finally {
+      source?.client.close();
+    }
   }
 
   progress(): NodeProgress {

@@ -23,7 +23,7 @@ export async function refuseMirroredGroup(
     const pattern = mirrors.get(mirror)?.settings.groupPattern;
     if (pattern !== undefined && (await node.options.ports.patterns.compile(pattern))?.(group) === false) continue;
     const result = controller === null ? null : await node.rpc.call(controller, COPIES_GROUP, { mirror, group });
-    if (result?.kind !== 'ok') return 'unknown';
+    if (result?.kind !== 'ok' || result.value === null) return 'unknown';
     if (!result.value) continue;
     const advice = "change them at the source, or leave the group out of the mirror's pattern";
     throw new ApiError(409, `mirror ${mirror} copies the offsets of group ${group}: ${advice}`, { mirror });

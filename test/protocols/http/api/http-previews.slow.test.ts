@@ -338,6 +338,36 @@ it('refuses to change a group that a mirror copies, and no other', async () => {
   await api.ok('POST /groups/copied/offsets', reset);
 });
 
+it('asks the source about a group if the controller has changed since the mirror was paused', async () => {
+  const rig = await MirrorRig.start();
+  for (const topic of ['t', 'other']) await rig.source.topic(topic);
+  await rig.source.write('t', ['a', 'b']);
+  await rig.source.commit('copied', 't', 2);
+  await rig.source.commit('local', 'other', 0);
+  await rig.create({ topics: 't' });
+  await rig.caughtUp();
+  const { cluster } = rig.target;
+  await cluster.run(5000);
+  await apiOf(cluster).ok('POST /mirrors/m/pause');
+  await cluster.wait(cluster.stop(1));
+  await cluster.wait(cluster.start(1));
+  await cluster.untilReady();
+  const api = apiOf(cluster);
+  const reset = { topic: 't', to: 'beginning' };
+  const refusal = { status: 409, error: expect.stringContaining('mirror m copies the offsets of group copied') };
+  expect(await api.send('POST /groups/copied/offsets', reset)).toMatchObject(refusal);
+  expect(await api.send('DELETE /groups/copied')).toMatchObject(refusal);
+  await expect(command(cluster, api, seekGroup, 'copied', { to: 'beginning' })).rejects.toThrow('mirror m copies');
+  expect(await api.preview('groups/local/offsets', { topics: ['t'] })).toEqual([]);
+  await api.ok('POST /groups/local/offsets', reset);
+
+  await rig.wait(rig.source.cluster.stop(1));
+  expect((await api.ok('POST /preview/groups/copied/offsets', { topics: ['t'] })).unknown).toEqual([
+    expect.stringContaining('whether a mirror undoes this'),
+  ]);
+  await api.ok('POST /groups/copied/offsets', reset);
+});
+
 it("names a failed parent's child in another queue only to those who may describe that queue", async () => {
   const cluster = await SaslCluster.start();
   const { ok } = apiOf(cluster, as('admin'));
