@@ -1,6 +1,7 @@
 /** The workers of a NestJS application, on the simulator's clock. */
 import { expect, it } from 'vitest';
-import { ManagedWorker } from '../../src/client/nestjs/managed-runners.ts';
+import { CLOCK, clockOf } from '../../src/client/api/clock-of.ts';
+import { ManagedRunner, ManagedWorker } from '../../src/client/nestjs/managed-runners.ts';
 import { withClient } from '../rigs/job-rig.ts';
 
 it.each(['ends', 'is stopped'])('replaces a dead worker at once, within the concurrency, until its job %s', (ending) =>
@@ -33,3 +34,22 @@ it.each(['ends', 'is stopped'])('replaces a dead worker at once, within the conc
     await run([worker.shutDown({ timeout: 100 }), worker.done, ...dying]);
   }),
 );
+
+it('pauses longer while its workers die early, and briefly again after one has lasted', () =>
+  withClient({}, async ({ cluster, client }) => {
+    const clock = clockOf(client);
+    const [lifetimes, pauses] = [[0, 0, 0, 29_000, 31_000, 0], []];
+    let diedAt = null;
+    const start = () => {
+      if (diedAt !== null) pauses.push(Math.round((clock.now() - diedAt) / 1000));
+      const lifetime = lifetimes.shift();
+      const done = new Promise((_resolve, reject) => {
+        if (lifetime === undefined) return;
+        clock.setTimer(lifetime, () => ((diedAt = clock.now()), reject(new Error('denied'))));
+      });
+      return { [CLOCK]: clock, done };
+    };
+    new ManagedRunner({ onError: () => undefined, declare: () => client.queue('mail') }).supervise(start(), start);
+    await cluster.run(150_000);
+    expect(pauses).toEqual([1, 2, 4, 8, 1, 2]);
+  }));

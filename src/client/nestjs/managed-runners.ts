@@ -2,12 +2,15 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { checkFunction } from '../api/arguments.ts';
 import { stopTimeout } from '../api/background-task.ts';
+import { clockOf } from '../api/clock-of.ts';
 import type { QueueMessage, Runner, StopOptions, Worker, WorkerEvents } from '../connect.ts';
 import { pause } from './pause.ts';
 import type { Pause } from './pause.ts';
 
 const FIRST_PAUSE_MS = 1000;
 const LAST_PAUSE_MS = 30_000;
+/** After a runner that has lasted this long, the pauses begin anew. */
+const HEALTHY_MS = 30_000;
 
 /** What a runner needs to know about its registered queue. */
 export interface Recovery {
@@ -78,12 +81,15 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
 
   async #keepRunning(first: Inner, replace: () => Inner | Promise<Inner>): Promise<void> {
     let [next, isDeleted] = [(): Inner | Promise<Inner> => first, false];
+    const now = (): number => clockOf(first)?.now() ?? 0;
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LAST_PAUSE_MS)) {
+      let startedAt = Infinity;
       try {
         if (isDeleted) await this.#recovery.declare();
         isDeleted = false;
         const inner = await next();
         this.inner = inner;
+        startedAt = now();
         if (this.isStopped) void inner.stop();
         const death = await Promise.race([inner.done.then(() => null), deathOf(inner)]);
         if (death === null) return;
@@ -99,6 +105,7 @@ export class ManagedRunner<Inner extends Runner = Runner> implements Runner {
         this.#recovery.onError(error);
       }
       if (this.isStopped) return;
+      if (now() - startedAt >= HEALTHY_MS) pauseMs = FIRST_PAUSE_MS;
       this.#pause = pause(this.inner, pauseMs);
       await this.#pause.over;
       if (this.isStopped) return;
