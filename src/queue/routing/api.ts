@@ -36,7 +36,7 @@ export interface RoutingService {
   /** Call before listing queues or bindings: nodes add and remove reply queues late. A node gets 1 s to respond. */
   syncTable(): Promise<void>;
   /** In the same order; null for a queue that is gone. `unavailable` if any is unknown. Not authorized. */
-  statistics(queues: readonly RoutedQueueInfo[]): Promise<RoutingResult<readonly (QueueStatistics | null)[]>>;
+  statistics(queues: readonly QueueName[]): Promise<RoutingResult<readonly (QueueStatistics | null)[]>>;
   /** The holder name of each partition's single active consumer. Null if the queue serves all its consumers. Not authorized. */
   activeHolders(topic: string): Promise<RoutingResult<readonly string[] | null>>;
 }
@@ -363,6 +363,8 @@ export interface BindingEnds {
   readonly source?: string;
   readonly destination?: { readonly type: BindingDeclaration['destinationType']; readonly name: string };
 }
+
+export type QueueName = Pick<RoutedQueueInfo, 'vhost' | 'name' | 'topic'>;
 
 export interface RoutedQueueInfo {
   readonly vhost: string;

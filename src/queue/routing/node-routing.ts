@@ -6,7 +6,7 @@ import type { Caller } from '../../security/index.ts';
 import type { ExchangeRouter } from '../forwarding/index.ts';
 import { ok, ROUTED_HOLDER } from '../service/index.ts';
 import { AbandonedQueues } from './lifecycle/abandoned-queues.ts';
-import type { Owner, RoutedQueueInfo, Routing, RoutingService, RoutingUsage } from './api.ts';
+import type { Owner, QueueName, Routing, RoutingService, RoutingUsage } from './api.ts';
 import { CallerRouting } from './caller-routing.ts';
 import { refuseConnection, refuseStranger } from './session/client-limits.ts';
 import { ConnectionOwner } from './session/connection-owner.ts';
@@ -94,7 +94,7 @@ export class NodeRouting implements RoutingService {
     await this.#parts.temporaries.deferred.syncAll(SYNC_TIMEOUT_MS + this.#parts.context.streams.allowanceMs);
   }
 
-  statistics(queues: readonly RoutedQueueInfo[]): ReturnType<RoutingService['statistics']> {
+  statistics(queues: readonly QueueName[]): ReturnType<RoutingService['statistics']> {
     return readStatistics(this.#parts, queues);
   }
 

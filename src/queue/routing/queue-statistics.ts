@@ -8,7 +8,7 @@ import { sleep } from '../../platform/ports/index.ts';
 import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
-import type { QueueStatistics, RoutedQueueInfo } from './api.ts';
+import type { QueueName, QueueStatistics } from './api.ts';
 import { topicOfQueue } from './names.ts';
 import type { NodeParts } from './parts.ts';
 
@@ -63,14 +63,14 @@ function placesOf(image: MetadataImage, topicName: string): readonly (readonly [
 /** One attempt. Sets the results of the queues that are gone or whose parts all responded, and returns the other indexes. */
 async function readOnce(
   { context }: NodeParts,
-  queues: readonly RoutedQueueInfo[],
+  queues: readonly QueueName[],
   indexes: Iterable<number>,
   results: (QueueStatistics | null)[],
 ): Promise<ReadonlySet<number>> {
   const { clock, crypto } = context.ports;
   const [image, byNode, failed] = [context.image(), new Map<NodeId, Wanted[]>(), new Set<number>()];
   const placing = eachRow(indexes, (index) => {
-    const { topic, vhost, name } = queues[index] as RoutedQueueInfo;
+    const { topic, vhost, name } = queues[index] as QueueName;
     results[index] = null;
     for (const [node, target] of placesOf(image, topic ?? topicOfQueue(crypto, vhost, name))) {
       if (node === null) failed.add(index);
@@ -110,7 +110,7 @@ async function readOnce(
 
 export async function readStatistics(
   parts: NodeParts,
-  queues: readonly RoutedQueueInfo[],
+  queues: readonly QueueName[],
 ): Promise<Result<readonly (QueueStatistics | null)[]>> {
   const { clock } = parts.context.ports;
   const deadline = clock.now() + TIMEOUT_MS;

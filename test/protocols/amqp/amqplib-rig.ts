@@ -20,10 +20,9 @@ const LOGIN = {
   channelMax: 0,
   frameMax: 131_072,
   heartbeat: 0,
-  virtualHost: '/',
 };
 
-async function connectTo(network, host, port, outside) {
+async function connectTo(network, host, port, outside, virtualHost = '/') {
   let socket;
   const stream = new Duplex({ read() {}, write: (chunk, _encoding, done) => (socket.write([chunk]), done()) });
   await new Promise((resolve, reject) => {
@@ -35,7 +34,7 @@ async function connectTo(network, host, port, outside) {
     network.connect(host, port, (opened) => ((socket = opened), outside.push(resolve), handler), reject);
   });
   const connection = new Connection(stream);
-  await promisify(connection.open).call(connection, LOGIN);
+  await promisify(connection.open).call(connection, { ...LOGIN, virtualHost });
   return new ChannelModel(connection);
 }
 
@@ -67,7 +66,7 @@ export function amqplibStory({ nodes = 1, settings = [] }, plot) {
     const outside = [];
     await plot({
       cluster,
-      connect: (node = 1) => connectTo(network, `node${node}`, configOf(node).port, outside),
+      connect: (node = 1, vhost) => connectTo(network, `node${node}`, configOf(node).port, outside, vhost),
       client: (work) => drive(cluster, outside, work()),
       pause: (milliseconds) => new Promise((resolve) => void clock.setTimer(milliseconds, () => outside.push(resolve))),
     });

@@ -448,6 +448,34 @@ it('counts the messages of the queues that end with a connection', () =>
     expect((await api.ok('GET /queues')).queues.map(({ topic }) => topic)).toEqual(['shared']);
   }));
 
+it('counts the exclusive queues of a virtual host, and names its delayed exchanges', () =>
+  amqplibStory({ nodes: 3 }, async ({ cluster, connect, client, pause }) => {
+    const api = apiOf(cluster);
+    await api.ok('POST /definitions', { vhosts: [{ name: 'shop' }, { name: 'empty' }] });
+    await client(async () => {
+      const channel = await (await connect(2, 'shop')).createConfirmChannel();
+      for (const [name, count] of Object.entries({ own: 3, '': 1 })) {
+        const { queue } = await channel.assertQueue(name, { exclusive: true });
+        for (let index = 0; index < count; index += 1) channel.sendToQueue(queue, Buffer.from('x'));
+      }
+      await channel.waitForConfirms();
+      await channel.get('own');
+      for (const [name, autoDelete] of Object.entries({ later: false, brief: true }))
+        await channel.assertExchange(name, 'x-delayed-message', {
+          autoDelete,
+          arguments: { 'x-delayed-type': 'direct' },
+        });
+      await channel.assertExchange('plain', 'direct');
+      await pause(10);
+    });
+    expect((await api.preview('vhosts/shop/delete')).sort()).toEqual([
+      expect.stringMatching(/^deletes 2 exclusive queues with 4 messages: own, amq\.gen-/),
+      'drops all messages that exchange brief still delays',
+      'drops all messages that exchange later still delays',
+    ]);
+    expect(await api.preview('vhosts/empty/delete')).toEqual([]);
+  }));
+
 it('counts the records of a share group that its configs may fail', async () => {
   const cluster = await startCluster({
     clock: 'virtual',

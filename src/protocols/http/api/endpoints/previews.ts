@@ -35,6 +35,7 @@ import { deletionEffects, erasureEffects, finishedEffects, purgeEffects, unfinis
 import { counted, Effects } from '../previews/effects.ts';
 import { relativesOfJob } from '../previews/relatives.ts';
 import { removalEffects } from '../previews/routing.ts';
+import { vhostEffects } from '../previews/vhosts.ts';
 import { aclEffects, userEffects } from '../previews/access.ts';
 import { queuesOf, requireQueue } from '../queue-calls.ts';
 import { argumentsOf } from '../routing-calls.ts';
@@ -410,14 +411,7 @@ const OF_CLUSTER = [
     ...ADMINISTERS,
     path: '/preview/vhosts/:vhost/delete',
     summary: 'Preview the deletion of a virtual host',
-    handle(call) {
-      const { topicsByName, routing } = call.node.image();
-      const queues = [...routing.queues.values()].filter(
-        ({ vhost, home }) => vhost === call.param('vhost') && home === null,
-      );
-      const topics = queues.flatMap(({ topic }) => topicsByName.get(topic) ?? []);
-      return Effects.of(call, (effects) => deletionEffects(effects, topics));
-    },
+    handle: (call) => Effects.of(call, (effects) => vhostEffects(effects, call.param('vhost'))),
   }),
   endpoint({
     ...ADMINISTERS,

@@ -9,7 +9,7 @@ import type { Effects } from './effects.ts';
 
 const NAMED_MAX = 5;
 
-function noteExclusive(effects: Effects, all: readonly Holdings['exclusive'][]): void {
+export function noteExclusive(effects: Effects, all: readonly Holdings['exclusive'][]): void {
   const [count, messages] = [sum(all.map((each) => each.count)), sum(all.map((each) => each.messages))];
   if (count === 0) return;
   const names = all

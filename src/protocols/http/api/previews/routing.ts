@@ -13,6 +13,10 @@ function labelOf(effects: Effects, { vhost, name }: Exchange): string {
   return effects.mayDescribe(resource) ? `exchange ${name}` : 'an exchange that you may not describe';
 }
 
+export function noteDelayed(effects: Effects, exchange: Exchange): void {
+  effects.indirect('deletes', null, null, `drops all messages that ${labelOf(effects, exchange)} still delays`);
+}
+
 export async function removalEffects(effects: Effects, change: Removal): Promise<void> {
   const before = effects.call.node.image().routing;
   const after = applyRouting(before, change);
@@ -25,8 +29,7 @@ export async function removalEffects(effects: Effects, change: Removal): Promise
     if (change.kind !== 'delete-exchange' || change.name !== exchange.name)
       effects.indirect('deletes', null, 1, `deletes ${label}, which is auto-delete and loses its last binding`);
     // Those of an auto-delete exchange outlast it.
-    if (exchange.type === 'x-delayed-message' && !exchange.autoDelete)
-      effects.indirect('deletes', null, null, `drops all messages that ${label} still delays`);
+    if (exchange.type === 'x-delayed-message' && !exchange.autoDelete) noteDelayed(effects, exchange);
   }
   // No binding leaves its virtual host.
   const [vhost = '', names] = [gone[0]?.vhost, new Set<string | null>(gone.map(({ name }) => name))];
