@@ -18,7 +18,6 @@ export { OrderedReplies } from './replies.ts';
 export { isForced } from './session.ts';
 export type { CloseCause, ConsumerInfo, ExclusiveQueue, Session } from './session.ts';
 export { startHeartbeat } from './heartbeat.ts';
-export { keptName } from './kept-name.ts';
 export { CONSUMER_BYTES, MemoryCharge, noSessionMemory, UNACKNOWLEDGED_BYTES } from './memory-charge.ts';
 export { shownFields } from './session-details.ts';
 export type { ChannelDetails, ConsumerDetails, SessionDetails, ShownFields } from './session-details.ts';

@@ -2,7 +2,7 @@
 import { SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import { acquireAll, QuotaAccount, userName } from '../security/index.ts';
 import type { Caller, Claim, Cost, Quotas, QuotaSubject } from '../security/index.ts';
-import { keptName } from './kept-name.ts';
+import { keptName } from '../platform/bytes/index.ts';
 import type { ClientLogin } from './login.ts';
 
 /** The size of a publish, `consume` for a request that returns messages, or null for any other request. */

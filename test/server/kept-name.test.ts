@@ -4,7 +4,8 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { clientNameOf } from '../../src/coordinators/groups/group-coordinator.ts';
 import { Quotas } from '../../src/security/index.ts';
-import { Admission, keptName } from '../../src/server/index.ts';
+import { keptName } from '../../src/platform/bytes/index.ts';
+import { Admission } from '../../src/server/index.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 
 const COUNT = 500;

@@ -16,6 +16,7 @@ import type { Heap, LogMarker, PartitionLog } from '../log/index.ts';
 import { describeNames } from '../../cluster/memory/index.ts';
 import { lastLossTerm } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { keptName } from '../../platform/bytes/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
@@ -86,9 +87,8 @@ const CLIENT_NAME_LENGTH_MAX = 249;
 
 /** The client's name as groups keep it. No character is cut in two: a half of one could not be written. */
 export function clientNameOf({ clientId }: GroupRequestContext): string {
-  const name = (clientId ?? '').slice(0, CLIENT_NAME_LENGTH_MAX).replace(/\p{Surrogate}$/u, '');
-  // A slice would keep the whole id in the heap.
-  return name.length < (clientId?.length ?? 0) ? Buffer.from(name).toString() : name;
+  const name = clientId ?? '';
+  return keptName(name, name.slice(0, CLIENT_NAME_LENGTH_MAX).replace(/\p{Surrogate}$/u, '').length);
 }
 
 export class GroupCoordinator {

@@ -8,6 +8,7 @@
 import { Buffer } from 'node:buffer';
 
 export { ByteWriter } from './byte-writer.ts';
+export { keptName } from './kept-name.ts';
 
 const EMPTY: Buffer = Buffer.alloc(0);
 /** Smaller chunks are merged, because each costs some hundred bytes besides its content. */

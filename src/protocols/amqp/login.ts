@@ -1,5 +1,6 @@
 /** What the server announces in `connection.start`, and the login that the client's `start-ok` asks for. */
-import { checkCredentials, keptName, requiresLogin } from '../../server/index.ts';
+import { keptName } from '../../platform/bytes/index.ts';
+import { checkCredentials, requiresLogin } from '../../server/index.ts';
 import type { ClientConnection, Credentials, LoginOutcome } from '../../server/index.ts';
 import { RABBITMQ_VERSION, VERSION } from '../../version.ts';
 import type { ClientTraits, Server } from './channel-context.ts';

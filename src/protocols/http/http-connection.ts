@@ -8,7 +8,8 @@ import { Scheduler } from '../../../storage/index.ts';
 import type { WorkBudget } from '../../../storage/index.ts';
 import type { HttpAnswer, HttpRequest, HttpSocket, HttpWrite } from '../../platform/ports/index.ts';
 import type { Principal } from '../../security/index.ts';
-import { ClientLogin, ClientWork, keptName } from '../../server/index.ts';
+import { keptName } from '../../platform/bytes/index.ts';
+import { ClientLogin, ClientWork } from '../../server/index.ts';
 import type { ClientServer, CloseCause, ConnectionInfo, ConsumerInfo } from '../../server/index.ts';
 
 /** A body is held as bytes, as text and parsed. */

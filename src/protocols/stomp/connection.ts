@@ -5,11 +5,11 @@
  */
 import type { Timer } from '../../platform/ports/index.ts';
 import { userName } from '../../security/index.ts';
+import { keptName } from '../../platform/bytes/index.ts';
 import {
   Admission,
   checkCredentials,
   isForced,
-  keptName,
   noSessionMemory,
   OrderedReplies,
   startHeartbeat,

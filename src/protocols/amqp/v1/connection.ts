@@ -15,7 +15,8 @@ import type { Holder } from '../../../queue/activemq/index.ts';
 import type { Owner, Routing } from '../../../queue/routing/index.ts';
 import { CLOSED_BY_BROKER, CLOSED_BY_CLIENT } from '../../../queue/service/index.ts';
 import { userName } from '../../../security/index.ts';
-import { Admission, isForced, keptName, shownFields, startHeartbeat, UnconfirmedSends } from '../../../server/index.ts';
+import { keptName } from '../../../platform/bytes/index.ts';
+import { Admission, isForced, shownFields, startHeartbeat, UnconfirmedSends } from '../../../server/index.ts';
 import type {
   ClientConnection,
   CloseCause,

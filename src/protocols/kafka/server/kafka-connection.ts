@@ -26,7 +26,7 @@ import {
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, Encodable, SaslAuthenticateResponse, WireCodec } from '../../../kafka-wire/index.ts';
 import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext } from './api-handler.ts';
-import { keptName } from '../../../server/index.ts';
+import { keptName } from '../../../platform/bytes/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';

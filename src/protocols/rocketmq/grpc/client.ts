@@ -2,7 +2,7 @@
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import type { Result } from '../../../queue/service/index.ts';
 import type { Operation } from '../../../security/index.ts';
-import { keptName } from '../../../server/index.ts';
+import { keptName } from '../../../platform/bytes/index.ts';
 import type { ClientConnection } from '../../../server/index.ts';
 import { RocketClient } from '../client.ts';
 import { reportIgnored, SHARED_NAMESPACE } from '../ignored.ts';

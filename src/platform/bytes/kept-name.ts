@@ -1,4 +1,4 @@
-/** Bounds a name that a client chose and that its connection keeps, which the connection's fixed charge has to cover. */
+/** Bounds a name that a client chose and that a node keeps, so that the fixed charge of a connection or member covers it. */
 
 /** A long name is copied, because a slice would keep all of it in the heap. */
 export function keptName(name: string, lengthMax = 255): string {
