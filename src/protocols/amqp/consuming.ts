@@ -152,8 +152,7 @@ export class Consuming {
     consumer = { tag, queue, noAck, traits: { ...traits, isStream }, handle: started.value, shown };
     this.#consumers.set(tag, consumer);
     if (!method.noWait) output.method(id, 'basic.consume-ok', { consumerTag: tag });
-    this.#isLimited = true;
-    this.updateCredit();
+    this.updateCredit(consumer);
     return undefined;
   }
 
@@ -236,16 +235,17 @@ export class Consuming {
     this.#consumers.clear();
   }
 
-  updateCredit(): void {
+  /** @param added a consumer that has no credit yet. The others keep theirs, unless a limit has begun or ended. */
+  updateCredit(added?: ChannelConsumer): void {
     if (this.#consumers.size === 0) return;
     const { connection, admission, memory } = this.#channel;
     const unshared = !connection.hasHungUp && admission.mayDeliver() ? Infinity : 0;
     const shared = memory.isOverdrawn ? 0 : Math.min(unshared, Math.max(0, this.#sharedPrefetch - this.#outstanding));
     const isLimited = connection.isCongested || shared !== Infinity;
-    if (!isLimited && !this.#isLimited) return;
+    if (!isLimited && !this.#isLimited && added === undefined) return;
+    const affected = added !== undefined && isLimited === this.#isLimited ? [added] : this.#consumers.values();
     this.#isLimited = isLimited;
-    for (const { handle, noAck } of this.#consumers.values())
-      handle.setCredit(noAck ? unshared : shared, connection.congestion);
+    for (const { handle, noAck } of affected) handle.setCredit(noAck ? unshared : shared, connection.congestion);
   }
 
   /** Charges the consumer unless it is refused. */
