@@ -1,7 +1,7 @@
-/** AMQP 1.0, with rhea, on one connection. It cannot open the two links of one name that `/management` needs. */
+/** AMQP 1.0, with rhea, on one connection. */
 import { once } from 'node:events';
 import rhea from 'rhea';
-import type { Delivery, EventContext, Message, Receiver, Sender } from 'rhea';
+import type { Connection, Delivery, EventContext, Message, Receiver, Sender } from 'rhea';
 import { present } from '../../../raft/index.ts';
 import { BODY, times } from './operation.ts';
 import type { Interface, Operation, Site } from './operation.ts';
@@ -34,6 +34,39 @@ async function sendsOf(link: Sender): Promise<(fields?: Partial<Message>) => Pro
   await once(link, 'sendable');
   return (fields) => waiting.getOrInsert(link.send({ ...CONTENT, ...fields }), Promise.withResolvers<void>()).promise;
 }
+
+/** The link pair `/management`, in a session of its own. The result rejects unless the response reports success. */
+async function managementOf(
+  connection: Connection,
+): Promise<(method: string, path: string, body?: object) => Promise<void>> {
+  const session = connection.create_session();
+  session.begin();
+  const pair = { name: 'management', properties: { paired: true } };
+  const requests = session.open_sender({ ...pair, target: '/management' });
+  await once(requests, 'sendable');
+  // rhea keeps a session's links by name, so the second link would replace the first, which would never send again.
+  Object.assign((session as unknown as { readonly links: object }).links, { requests });
+  const responses = session.open_receiver({ ...pair, source: '/management', credit_window: 0 });
+  await once(responses, 'receiver_open');
+  const next = messagesOf(responses);
+  return async (subject, to, body) => {
+    requests.send({ subject, to, reply_to: '$me', body: body ?? null });
+    const { message } = await next();
+    if (!(Number(message?.subject) < 300)) throw new Error(`${subject} ${to}: ${message?.subject} ${message?.body}`);
+  };
+}
+
+const managing = (
+  connection: Connection,
+  request: (name: string, index: number) => [method: string, path: string, body?: object],
+): Operation => ({
+  async prepare(name) {
+    const manage = await managementOf(connection);
+    await manage('PUT', `/queues/${name}`, {});
+    return (at) => manage(...request(name, at));
+  },
+  atOnce: FEW,
+});
 
 export async function amqp1Calls({ cluster }: Site): Promise<Interface> {
   const { hostname: host, port } = new URL(`tcp://${cluster.nodes[0]?.amqp}`);
@@ -90,6 +123,8 @@ export async function amqp1Calls({ cluster }: Site): Promise<Interface> {
       }),
       'attach and detach a receiver': attaching(receiver),
       'a temporary queue': attaching(() => receiver('', { address: undefined, dynamic: true })),
+      'management, get a queue': managing(connection, (name) => ['GET', `/queues/${name}`]),
+      'management, declare a queue': managing(connection, (name, at) => ['PUT', `/queues/${name}-${at}`, {}]),
     },
     close: () => connection.close(),
   };
