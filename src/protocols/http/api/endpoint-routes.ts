@@ -74,7 +74,8 @@ async function serve(
 ): Promise<HttpAnswer> {
   let client: KafkaClient | undefined;
   const timeoutMs = endpoint.method === 'GET' && endpoint.streams !== true ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS;
-  const kafka = (): KafkaClient => (client ??= services.clients.open(call.caller, timeoutMs, endpoint.mergesLookups));
+  const merges = endpoint.mergesLookups ?? endpoint.changesNothing;
+  const kafka = (): KafkaClient => (client ??= services.clients.open(call.caller, timeoutMs, merges));
   const end = (): void => {
     client?.close();
     onEnd();

@@ -48,7 +48,7 @@ interface Described<Query extends TObject, Body extends TSchema, Result extends 
   readonly changesNothing?: true;
   /** It may wait for long, and counts against the limit of streams. */
   readonly waits?: true;
-  /** It reads many groups or topics at once, so its `kafka()` is a `MergingClient`. */
+  /** It reads many groups or topics at once, so its `kafka()` is a `MergingClient`. Implied by `changesNothing`. */
   readonly mergesLookups?: true;
   readonly query?: Query;
   readonly body?: Body;

@@ -29,6 +29,18 @@ const rule = <Api extends ApiSchema>(
 ): readonly [number, Merge<unknown, unknown>] => [api.key, merge];
 
 const RULES = new Map([
+  rule(API_TABLE.metadata.schema, {
+    common: (request) =>
+      request.topics?.length === 1 && request.allowAutoTopicCreation === false ? { ...request, topics: [] } : null,
+    merge(first, all) {
+      const names = new Set(all.flatMap(({ topics }) => topics ?? []).map(({ name }) => name));
+      return { ...first, topics: [...names].map((name) => ({ name })) };
+    },
+    partFor: ({ topics }, response) => ({
+      ...response,
+      topics: response.topics.filter(({ name }) => name === topics?.[0]?.name),
+    }),
+  }),
   rule(API_TABLE.findCoordinator.schema, {
     common: ({ keyType }) => [keyType],
     merge: (first, all) => ({ ...first, coordinatorKeys: all.flatMap((each) => each.coordinatorKeys ?? []) }),

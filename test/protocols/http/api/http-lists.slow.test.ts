@@ -1,4 +1,4 @@
-/** The work that the lists of groups and of queue totals cause. */
+/** The work that the lists of groups and of queue totals, and a preview for all topics, cause. */
 import { expect, it, vi } from 'vitest';
 import { acl, passwordOf, SaslCluster } from '../../../security/sasl-cluster.ts';
 import { serveApi } from '../../../rigs/http-api-rig.ts';
@@ -49,4 +49,17 @@ it('concurrent totals share their counts, but only those of one user, and none f
   expect(stats.mock.calls.length).toBeLessThanOrEqual(6);
   await ok('POST /queues/shown/messages', Buffer.from('x'));
   expect(await cluster.wait(ready('alice'))).toBe(2);
+});
+
+it('previews a cluster config with fewer requests than there are topics', async () => {
+  const { node, ok } = await start();
+  const names = Array.from({ length: 48 }, (_, at) => `t${at}`);
+  for (const name of names) await ok('POST /topics', { name, partitions: 1 });
+  await ok('POST /topics/t7/records', { records: [{ value: 'x' }, { value: 'y' }] });
+  await ok('POST /topics/t40/records', { records: [{ value: 'x' }] });
+  using calls = vi.spyOn(node.rpc, 'call');
+  const { effects, unknown } = await ok('POST /preview/cluster/configs', { 'log.retention.ms': '1h' });
+  expect(unknown).toEqual([]);
+  expect(Object.fromEntries(effects.map(({ topic, count }) => [topic, count]))).toEqual({ t7: 2, t40: 1 });
+  expect(calls.mock.calls.length).toBeLessThan(names.length);
 });

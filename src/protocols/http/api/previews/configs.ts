@@ -11,11 +11,15 @@ import {
 import type { RoutingChange } from '../../../../cluster/metadata/routing/index.ts';
 import { configValue } from '../../../../operations/index.ts';
 import { ApiError } from '../api-error.ts';
+import { MERGED_MAX } from '../merging-client.ts';
 import type { Effects } from './effects.ts';
 import { logEffects } from './log-configs.ts';
 import type { Configured } from './log-configs.ts';
 import { queueEffects } from './queue-configs.ts';
 import { shareEffects } from './share-configs.ts';
+
+/** Enough to fill the merged requests to a few leaders. */
+const TOPICS_AT_ONCE = 4 * MERGED_MAX;
 
 /** Null removes a config. */
 export type Changes = ReadonlyMap<string, string | null>;
@@ -60,10 +64,15 @@ export async function subscriptionConfigEffects(
 }
 
 function compareAll(effects: Effects, topics: readonly Topic[], image: MetadataImage): Promise<void> {
-  return effects.each('topic', topics, async (topic) => {
-    await effects.call.view.budget.nextSlice();
-    await compare(effects, topic, { image });
-  });
+  return effects.each(
+    'topic',
+    topics,
+    async (topic) => {
+      await effects.call.view.budget.nextSlice();
+      await compare(effects, topic, { image });
+    },
+    TOPICS_AT_ONCE,
+  );
 }
 
 /** @param node null for the whole cluster */

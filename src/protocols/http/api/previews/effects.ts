@@ -99,13 +99,18 @@ export class Effects {
   }
 
   /** Works on a few at a time, and reports those for which no time was left. */
-  async each<Item>(noun: string, items: readonly Item[], work: (item: Item) => Promise<void>): Promise<void> {
+  async each<Item>(
+    noun: string,
+    items: readonly Item[],
+    work: (item: Item) => Promise<void>,
+    atOnce = AT_ONCE,
+  ): Promise<void> {
     let next = 0;
     const worker = async (): Promise<void> => {
       while (!this.#isOver && next < items.length && (next < AT_ONCE || !this.#isLate))
         await work(items[next++] as Item);
     };
-    await Promise.all(Array.from({ length: AT_ONCE }, worker));
+    await Promise.all(Array.from({ length: atOnce }, worker));
     if (next < items.length) this.unknown(counted(items.length - next, `more ${noun}`), 'too many to examine in time');
   }
 

@@ -68,10 +68,10 @@ function placeOf(effects: Effects, topic: Topic): string {
 
 async function byAge(effects: Effects, { topic, limit: retentionMs }: Tightened): Promise<void> {
   const time = Math.max(0, Math.floor(effects.call.node.options.ports.clock.wallNow()) - retentionMs);
-  const [old, all] = await Promise.all([
-    offsetsBefore(effects, topic, { time }),
-    offsetsBefore(effects, topic, 'latest'),
-  ]);
+  const all = await offsetsBefore(effects, topic, 'latest');
+  // A search by time takes a request of its own.
+  if (sum(all) === 0) return;
+  const old = await offsetsBefore(effects, topic, { time });
   const [count, rest, place] = [sum(old), sum(all) - sum(old), placeOf(effects, topic)];
   if (count > 0) {
     const text = `deletes the records at up to ${counted(count, 'offset')} of ${place}: they are older than the new retention`;
