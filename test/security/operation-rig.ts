@@ -52,10 +52,10 @@ export const REQUESTS = {
     },
     http: ['POST /retry', rejected],
   },
-  removeJob: {
+  removeJobs: {
     groups: BOTH,
     get kafka() {
-      return generic('removeJob', { partition: 0, offset: rejected.offset });
+      return generic('removeJobs', { partition: 0, offsets: [rejected.offset] });
     },
     http: ['POST /remove', rejected],
   },

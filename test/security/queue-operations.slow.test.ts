@@ -66,7 +66,7 @@ it.each(OFFERED)('%s: every port decides as the table does, and audits a change 
       // Whether a virtual host covers a topic with subscriptions is the authorizer's business.
       if (user === 'rabbit' && group !== '') continue;
       const mayStart = isPermitted(user, permission, group !== '');
-      const onOtherQueue = { redrive: 'write', removeJob: 'delete' }[name];
+      const onOtherQueue = { redrive: 'write', removeJobs: 'delete' }[name];
       const mayFinish = mayStart && (!onOtherQueue || isPermitted(user, { topic: onOtherQueue }, false));
       const lines = [];
       for (const port of portsOf(name)) {

@@ -28,7 +28,7 @@ export function queueOperation<Output>(
     );
     refuseUnlessOk(
       errorCode,
-      `${operation.replace(/(Step|Jobs|ByState|(?<=remove)Job)$/, '')} on ${sourceName(source)}`,
+      `${operation.replace(/(Step|Jobs|ByState)$/, '')} on ${sourceName(source)}`,
       errorMessage,
     );
     if (output === null) throw new ClientError('protocol', 'empty QueueOperation response');

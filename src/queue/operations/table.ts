@@ -13,7 +13,7 @@
  */
 import { browse, list } from './admin/list.ts';
 import { purgeByState } from './admin/purge-by-state.ts';
-import { cancelJobs, findJobs, promoteJobs, removeJob, retryJobs } from './admin/single-jobs.ts';
+import { cancelJobs, findJobs, promoteJobs, removeJobs, retryJobs } from './admin/single-jobs.ts';
 import { cancel } from './cancel.ts';
 import { children, tree } from './children/index.ts';
 import { counts } from './counts.ts';
@@ -47,7 +47,7 @@ export const OPERATIONS = {
   cancelJobs,
   promoteJobs,
   retryJobs,
-  removeJob,
+  removeJobs,
   pause,
   peek,
   browse,

@@ -15,6 +15,7 @@ import type { JobInTree } from './result-types.ts';
 type Places = readonly [MessagePlace, ...MessagePlace[]];
 
 const RETRIES_MAX = 200;
+const REMOVALS_MAX = 200;
 
 const named = (places: Places): { readonly partition: number; readonly offsets: readonly number[] } => ({
   partition: places[0].partition,
@@ -57,7 +58,7 @@ export class SingleJobs {
   readonly cancelRunning: TurnBatches<MessagePlace, boolean>;
   readonly promote: TurnBatches<MessagePlace, boolean>;
   readonly retry: TurnBatches<MessagePlace, boolean>;
-  readonly remove: { readonly add: (place: MessagePlace) => Promise<boolean> };
+  readonly remove: TurnBatches<MessagePlace, boolean>;
 
   constructor(kafka: KafkaClient, source: QueueSource) {
     const byPartition = <Output>(
@@ -78,7 +79,10 @@ export class SingleJobs {
     this.promote = byPartition<boolean>({
       send: (places) => queueOperation(kafka, 'promoteJobs', source, named(places)),
     });
-    this.remove = { add: ({ partition, offset }) => queueOperation(kafka, 'removeJob', source, { partition, offset }) };
+    this.remove = byPartition<boolean>({
+      send: (places) => queueOperation(kafka, 'removeJobs', source, named(places)),
+      itemsMax: REMOVALS_MAX,
+    });
     this.retry = byPartition({ send: (places) => retry(kafka, source, places), itemsMax: RETRIES_MAX });
   }
 }

@@ -49,7 +49,7 @@ export function abilitiesOf(call: ApiCall, topic: string, group: string): readon
     cancel: operates('cancel'),
     kick: operates('kick'),
     retry: operates('retryJobs') && onTopic('write'),
-    remove: operates('removeJob'),
+    remove: operates('removeJobs'),
     redrive: operates('redrive'),
     replay: operates('replay') && onTopic('write'),
     erase: operates('eraseHistory'),

@@ -206,8 +206,8 @@ export interface Subscription {
   jobs(query: JobQuery): Promise<readonly JobStatus[] | null>;
   /** From the records of these messages, while those are in the log. It may stop early. Empty below feature level 10. */
   labels(offsets: readonly number[]): Promise<readonly JobLabel[]>;
-  /** Removes a finished message from the outcomes and the history. `stale`: it is unfinished, or a parent needs its outcome. */
-  removeFinished(offset: number): Promise<Outcome | null>;
+  /** Removes finished messages from the outcomes and the history. `stale`: one is unfinished, or a parent needs its outcome. */
+  removeFinished(offsets: readonly number[]): Promise<readonly Outcome[] | null>;
   /** Whether the query needs a batch that repairs have failed to bring back. */
   isDamaged(query: JobQuery): boolean;
   /** Calls `listener` after each turn that changed the state, and when the subscription closes. Returns the undo. */

@@ -508,8 +508,8 @@ export class LedSubscription implements Subscription {
     return this.#labels.read(hasLevel10(this.policy) ? offsets : []);
   }
 
-  removeFinished(offset: number): Promise<Outcome | null> {
-    return removeFinished(this.#host, this, offset);
+  removeFinished(offsets: readonly number[]): Promise<readonly Outcome[] | null> {
+    return removeFinished(this.#host, this, offsets);
   }
 
   isDamaged(query: JobQuery): boolean {

@@ -135,6 +135,8 @@ async function change(
   return before.map((outcome) => (outcome === 'ok' ? (outcomes[at++] ?? 'stale') : outcome));
 }
 
+export const areOffsets = (offsets: unknown): boolean => Array.isArray(offsets) && offsets.every(isCount);
+
 const IN_GROUP = { group: (value: unknown) => typeof value === 'string' };
 const FINISHED = { ...IN_GROUP, state: (state: unknown) => isFinishedState(String(state)), before: isCount };
 const REQUESTS: Readonly<Record<string, RequestCheck>> = {
@@ -145,11 +147,11 @@ const REQUESTS: Readonly<Record<string, RequestCheck>> = {
   }),
   'count-finished': hasFields({ ...FINISHED, from: isPosition }),
   'purge-finished': hasFields(FINISHED),
-  'remove-finished': hasFields({ ...IN_GROUP, offset: isCount }),
+  'remove-finished': hasFields({ ...IN_GROUP, offsets: areOffsets }),
   'change-jobs': hasFields({
     ...IN_GROUP,
     action: (action) => action === 'cancel' || action === 'kick' || action === 'redrive',
-    offsets: (offsets) => Array.isArray(offsets) && offsets.every(isCount),
+    offsets: areOffsets,
     states: Array.isArray,
   }),
 };
@@ -164,7 +166,7 @@ export class AdminCalls {
   >;
   readonly purgeFinished: LeaderCall<FinishedRequest, true>;
   readonly change: LeaderCall<ChangeRequest, readonly Outcome[]>;
-  readonly removeFinished: LeaderCall<InGroup & { readonly offset: number }, Outcome>;
+  readonly removeFinished: LeaderCall<InGroup & { readonly offsets: readonly number[] }, readonly Outcome[]>;
   readonly letters: LetterFinder;
   readonly trees: TreeRepair;
   readonly #context: OperationContext;
@@ -174,8 +176,8 @@ export class AdminCalls {
     this.browser = new Browser(context);
     this.trees = new TreeRepair(context);
     this.letters = LetterFinder.of(context);
-    this.removeFinished = this.#define('remove-finished', ({ subscription }, { offset }) =>
-      subscription.removeFinished(offset),
+    this.removeFinished = this.#define('remove-finished', ({ subscription }, { offsets }) =>
+      subscription.removeFinished(offsets),
     );
     this.page = this.#define('job-page', jobPage);
     this.change = this.#define('change-jobs', change);

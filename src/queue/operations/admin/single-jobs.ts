@@ -1,4 +1,5 @@
-/** Finds, cancels, promotes and retries jobs that the caller names. A request takes many, so that they share a commit. */
+/** Finds, cancels, promotes, retries and removes jobs that the caller names. A request takes many, so that they share a commit. */
+import { present } from '../../../../raft/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { labelOf, readDeadLetter } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
@@ -6,7 +7,7 @@ import { hasFields, isCount } from '../../../replication/rpc/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type { MessageState, Outcome } from '../../engine/index.ts';
 import { mapResult, notWithin, ok, queueError } from '../../service/index.ts';
-import type { MessageId, QueueError, Result } from '../../service/index.ts';
+import type { MessageId, PartitionRef, QueueError, Result } from '../../service/index.ts';
 import { SCAN_MESSAGES } from '../browse.ts';
 import { isCursor } from '../bulk-run.ts';
 import { NOT_HELD } from '../cancel.ts';
@@ -16,7 +17,8 @@ import { READ } from '../operation.ts';
 import type { Call, Operation } from '../operation.ts';
 import { partitionOf } from '../partitions.ts';
 import type { FoundJob } from './failed-jobs.ts';
-import { AdminCalls } from './leader-calls.ts';
+import { AdminCalls, areOffsets } from './leader-calls.ts';
+import type { FoundLetter } from './letter-finder.ts';
 import { deadLetterQueues, decodeCursor, encodeCursor, isPlace, keeperAt, letterPage, startOf } from './places.ts';
 import type { Place } from './places.ts';
 
@@ -44,9 +46,10 @@ interface Search {
 const JOBS_MAX = 1000;
 /** Their dead letters have to fit into a cursor. */
 const RETRIES_MAX = 200;
+/** Their ids have to fit into one line of the audit log. */
+const REMOVALS_MAX = 200;
 const AUDITED_IDS_MAX = 20;
 
-const areOffsets = (offsets: unknown): boolean => Array.isArray(offsets) && offsets.every(isCount);
 const NAMED = { partition: isCount, offsets: areOffsets };
 const PERMISSION = { ...READ, withoutVhostGrants: true } as const;
 const isLetter = (letter: unknown): boolean =>
@@ -63,9 +66,14 @@ function invalidCall({ offsets }: Named, most = JOBS_MAX): QueueError | null {
   return notWithin('the number of jobs', offsets.length, 1, most);
 }
 
-function auditText(verb: string, partition: number, offsets: readonly number[]): string | null {
+function auditText(
+  verb: string,
+  partition: number,
+  offsets: readonly number[],
+  idsMax = AUDITED_IDS_MAX,
+): string | null {
   if (offsets.length === 0) return null;
-  const ids = offsets.slice(0, AUDITED_IDS_MAX).map((offset) => `${partition}:${offset}`);
+  const ids = offsets.slice(0, idsMax).map((offset) => `${partition}:${offset}`);
   const more = offsets.length > ids.length ? ` and ${offsets.length - ids.length} more` : '';
   return `${verb} ${offsets.length === 1 ? 'message' : 'messages'} ${ids.join(', ')}${more} of`;
 }
@@ -194,39 +202,63 @@ async function retryNamed(
   }));
 }
 
-/** The letters have come through a cursor, so each is checked again: the caller may not write to another letter's origin. */
-async function redriveLetter(
+/** One call for each partition that has some of the letters. */
+async function onPartitions<Item extends PartitionRef, Value>(
+  letters: readonly Item[],
+  work: (target: PartitionRef, letters: readonly Item[]) => Promise<Result<readonly Value[]>>,
+): Promise<Result<readonly Value[]>> {
+  const groups = Map.groupBy(letters, ({ topicId, partition }) => `${topicId} ${partition}`);
+  const results = await Promise.all(
+    groups.values().map((group) => {
+      const { topicId, partition } = present(group[0], 'a letter');
+      return work({ topicId, partition }, group);
+    }),
+  );
+  return (
+    results.find((each) => each.kind === 'error') ??
+    ok(results.flatMap((each) => (each.kind === 'ok' ? each.value : [])))
+  );
+}
+
+/**
+ * Resolves to the offsets of the jobs that it has retried.
+ * The letters have come through a cursor, so each is checked again: the caller may not write to another letter's origin.
+ */
+async function redriveFrom(
   call: Call,
   calls: AdminCalls,
-  queues: readonly Topic[],
-  letter: Letter,
-): Promise<Result<boolean>> {
-  const [, topicId, partition, offset] = letter;
-  const [queue, to] = [keeperAt(queues, { topicId }), { topicId, partition }];
-  const peeked =
-    queue.kind === 'error' ? queue : await call.context.queues.calls.peek(to, { group: QUEUE_GROUP, offset });
-  if (peeked.kind === 'error') return peeked;
-  const headers = peeked.value[0]?.headers ?? [];
-  const found = readDeadLetter(headers);
-  if (found?.origin.topic !== call.topic.name || (found.group ?? QUEUE_GROUP) !== call.group) return ok(false);
-  const outcomes = await calls.change(to, {
-    group: QUEUE_GROUP,
-    action: 'redrive',
-    offsets: [offset],
-    states: NOT_HELD,
-  });
-  if (outcomes.kind === 'error' || outcomes.value[0] !== 'ok') return mapResult(outcomes, () => false);
-  // The job id names the old run until the copy has taken it. The retry holds even if these waits fail.
-  if (
-    labelOf(headers).jobId !== null &&
-    call.group === QUEUE_GROUP &&
-    call.context.image().featureLevel >= FeatureLevel.V10
-  ) {
-    await calls.letters.untilLeft(to, [offset]);
-    if (found.origin.partition < call.topic.partitions.length)
-      await call.context.queues.committer.untilIdsTaken(partitionOf(call, found.origin.partition));
+  to: PartitionRef,
+  letters: readonly { readonly job: number; readonly offset: number }[],
+): Promise<Result<readonly number[]>> {
+  const { queues } = call.context;
+  const checks = await Promise.all(
+    new Map(letters.map(({ offset, job }) => [offset, job])).entries().map(async ([offset, job]) =>
+      mapResult(await queues.calls.peek(to, { group: QUEUE_GROUP, offset }), ([message]) => {
+        const headers = message?.headers ?? [];
+        const found = readDeadLetter(headers);
+        if (found?.origin.topic !== call.topic.name || (found.group ?? QUEUE_GROUP) !== call.group) return [];
+        return [{ job, offset, home: found.origin.partition, hasJobId: labelOf(headers).jobId !== null }];
+      }),
+    ),
+  );
+  const own = checks.flatMap((each) => (each.kind === 'ok' ? each.value : []));
+  const error = checks.find((each) => each.kind === 'error');
+  if (error !== undefined || own.length === 0) return error ?? ok([]);
+  const offsets = own.map(({ offset }) => offset);
+  const outcomes = await calls.change(to, { group: QUEUE_GROUP, action: 'redrive', offsets, states: NOT_HELD });
+  if (outcomes.kind === 'error') return outcomes;
+  const moved = own.filter((_letter, at) => outcomes.value[at] === 'ok');
+  const named = moved.filter(({ hasJobId }) => hasJobId);
+  // A job id names the old run until the copy has taken it. The retry holds even if these waits fail.
+  if (named.length > 0 && call.group === QUEUE_GROUP && call.context.image().featureLevel >= FeatureLevel.V10) {
+    await calls.letters.untilLeft(
+      to,
+      named.map(({ offset }) => offset),
+    );
+    const homes = new Set(named.map(({ home }) => home).filter((home) => home < call.topic.partitions.length));
+    await Promise.all(homes.values().map((home) => queues.committer.untilIdsTaken(partitionOf(call, home))));
   }
-  return ok(true);
+  return ok(moved.map(({ job }) => job));
 }
 
 async function redriveLetters(
@@ -235,11 +267,12 @@ async function redriveLetters(
   queues: readonly Topic[],
   letters: readonly Letter[],
 ): Promise<Result<Retried>> {
-  const results = await Promise.all(letters.map((letter) => redriveLetter(call, calls, queues, letter)));
-  const retried = results.flatMap((result, at) =>
-    result.kind === 'ok' && result.value ? (letters[at]?.[0] ?? []) : [],
-  );
-  return results.find((result) => result.kind === 'error') ?? ok({ retried, cursor: null });
+  const places = letters.map(([job, topicId, partition, offset]) => ({ job, topicId, partition, offset }));
+  const result = await onPartitions(places, async (to, group) => {
+    const queue = keeperAt(queues, to);
+    return queue.kind === 'error' ? queue : redriveFrom(call, calls, to, group);
+  });
+  return mapResult(result, (retried) => ({ retried, cursor: null }));
 }
 
 /** It searches to the end, and takes the newest: a queue that was created again uses the ids of its predecessor's dead letters. */
@@ -284,43 +317,69 @@ export const retryJobs: Operation<Named & { readonly cursor?: string | undefined
   audit: { change: ({ partition, offsets }, done) => auditText('retry', partition, done?.retried ?? offsets) },
 };
 
-/** The origin goes first, because it may refuse. */
-async function removeFinished(call: Call, calls: AdminCalls, job: MessageId): Promise<Result<boolean>> {
-  const queues = deadLetterQueues(call, 'delete');
-  if (queues.kind === 'error' && queues.code === 'denied') return queues;
-  if (job.partition >= call.topic.partitions.length) return ok(false);
-  const offsets = [job.offset];
-  await untilForwarded(call, calls, { partition: job.partition, offsets });
-  const known = await call.context.queues.calls.jobs(partitionOf(call, job.partition), {
-    group: call.group,
-    offsets,
-    waitMs: null,
-  });
-  if (known.kind === 'error') return known;
-  const own = await calls.removeFinished(partitionOf(call, job.partition), { group: call.group, offset: job.offset });
-  if (own.kind === 'error' || own.value === 'stale') return mapResult(own, () => false);
-  // A letter with its id is from a deleted queue of the same name.
-  if (known.value.jobs[0]?.state === 'completed') return ok(own.value === 'ok');
-  const found = await calls.letters.find(call, queues.kind === 'ok' ? queues.value : [], [job]);
-  const letter = found.kind === 'ok' ? found.value.letters[0] : null;
-  if (letter === null || letter === undefined) return mapResult(found, () => own.value === 'ok');
-  const request = { group: QUEUE_GROUP, action: 'cancel', offsets: [letter.offset], states: NOT_HELD } as const;
-  const outcomes = await calls.change({ topicId: letter.topicId, partition: letter.partition }, request);
-  return mapResult(outcomes, ([outcome]) => outcome !== 'stale' || (letter.isLeaving && own.value === 'ok'));
+/** It asks the history too, whose responses may stop early. */
+async function completedAmong(call: Call, { partition, offsets }: Named): Promise<Result<ReadonlySet<number>>> {
+  const completed = new Set<number>();
+  for (let read = 0; read < offsets.length;) {
+    const query = { group: call.group, offsets: offsets.slice(read), waitMs: null };
+    const known = await call.context.queues.calls.jobs(partitionOf(call, partition), query);
+    if (known.kind === 'error') return known;
+    for (const { state, offset } of known.value.jobs) if (state === 'completed') completed.add(offset);
+    read += Math.max(1, known.value.jobs.length);
+  }
+  return ok(completed);
 }
 
-/** Whether a finished job was there to be removed, with its outcome, its place in the history and its dead letter. */
-export const removeJob: Operation<MessageId, boolean, AdminCalls> = {
-  fields: { partition: isCount, offset: isCount },
+/** Resolves to the offsets of the jobs that it has removed. The origin goes first, because it may refuse. */
+async function removeFinished(call: Call, calls: AdminCalls, named: Named): Promise<Result<ReadonlySet<number>>> {
+  const { partition, offsets } = named;
+  const queues = deadLetterQueues(call, 'delete');
+  if (queues.kind === 'error' && queues.code === 'denied') return queues;
+  if (partition >= call.topic.partitions.length) return ok(new Set());
+  await untilForwarded(call, calls, named);
+  const completed = await completedAmong(call, named);
+  if (completed.kind === 'error') return completed;
+  const own = await calls.removeFinished(partitionOf(call, partition), { group: call.group, offsets });
+  if (own.kind === 'error') return own;
+  const removed = new Set(offsets.filter((_offset, at) => own.value[at] === 'ok'));
+  // A letter with the id of a completed job is from a deleted queue of the same name.
+  const others = offsets.filter((offset, at) => own.value[at] !== 'stale' && !completed.value.has(offset));
+  const jobs = others.map((offset) => ({ partition, offset }));
+  const found = await calls.letters.find(call, queues.kind === 'ok' ? queues.value : [], jobs);
+  if (found.kind === 'error') return found;
+  const letters = found.value.letters.filter((letter) => letter !== null);
+  const discarded = await onPartitions(letters, async (target, group) => {
+    const request = { group: QUEUE_GROUP, action: 'cancel', states: NOT_HELD } as const;
+    const outcomes = await calls.change(target, { ...request, offsets: group.map(({ offset }) => offset) });
+    return mapResult(outcomes, (each): readonly FoundLetter[] => group.filter((_letter, at) => each[at] !== 'stale'));
+  });
+  if (discarded.kind === 'error') return discarded;
+  for (const { origin, isLeaving } of letters) if (!isLeaving) removed.delete(origin.offset);
+  for (const { origin } of discarded.value) removed.add(origin.offset);
+  return ok(removed);
+}
+
+/** For each offset, whether a finished job was there to be removed, with its outcome, its place in the history and its dead letter. */
+export const removeJobs: Operation<Named, readonly boolean[], AdminCalls> = {
+  fields: NAMED,
   permission: { topic: 'delete', topicWithGroup: 'read', group: 'delete', withoutVhostGrants: true },
-  check: ({ context }) =>
+  check: ({ context }, named) =>
     context.image().featureLevel < FeatureLevel.V10
       ? queueError('unsupported', `removing a finished job needs feature level ${FeatureLevel.V10}: finish the upgrade`)
-      : null,
+      : invalidCall(named, REMOVALS_MAX),
   service: AdminCalls,
-  run: (call, job, calls) => removeFinished(call, calls, job),
+  run: async (call, { partition, offsets }, calls) =>
+    mapResult(await removeFinished(call, calls, { partition, offsets: [...new Set(offsets)] }), (removed) =>
+      offsets.map((offset, at) => removed.has(offset) && offsets.indexOf(offset) === at),
+    ),
   audit: {
-    change: ({ partition, offset }, done) => (done === false ? null : auditText('remove', partition, [offset])),
+    change: ({ partition, offsets }, done) =>
+      auditText(
+        'remove',
+        partition,
+        offsets.filter((_offset, at) => done?.[at] !== false),
+        REMOVALS_MAX,
+      ),
   },
 };
 

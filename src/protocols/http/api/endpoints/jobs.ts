@@ -237,7 +237,7 @@ const remove = endpoint({
   method: 'POST',
   path: '/queues/:topic/remove',
   summary: 'Forget a finished job, and discard its dead letter',
-  requires: forOperation('removeJob'),
+  requires: forOperation('removeJobs'),
   needs: 'as a purge, and delete on its dead-letter queues',
   query: IN_GROUP,
   body: input(JOB_REF),
@@ -247,7 +247,8 @@ const remove = endpoint({
   async handle(call) {
     const [operations, source] = [await operationsOf(call), sourceOf(call)];
     const { partition, offset } = await positionOf(operations, source, call.body);
-    return { removed: valueOf(await operations.run('removeJob', source, { partition, offset })) };
+    const [removed = false] = valueOf(await operations.run('removeJobs', source, { partition, offsets: [offset] }));
+    return { removed };
   },
 });
 
