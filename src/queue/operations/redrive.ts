@@ -213,7 +213,8 @@ export class Redrive {
         },
         isRequest,
       );
-    this.#end = define('redrive-end', ({ partition }) => Promise.resolve(partition.highWatermark));
+    // A new leader's high watermark may be behind what was committed. The list waits for the commit of what it returns.
+    this.#end = define('redrive-end', ({ partition }) => Promise.resolve(partition.logEnd));
     this.#list = define('redrive-list', list);
     this.#markOnce = define(
       'redrive-mark-once',

@@ -12,7 +12,7 @@ const sorted = (texts) => texts.map(Number).sort((left, right) => left - right);
 const MOVED = { redriven: 1, skipped: 0 };
 
 /** The queue `q`, whose jobs 0, 1, 2 and so on have all been settled in this way. */
-async function settled({ cluster, client, run }, count, how) {
+async function settled({ cluster, client, run }, count, how, waitMs = 3000) {
   const queue = await run(client.queue('q', { history: '1h' }));
   const sent = await run(
     queue.sendBulk(numbers(count).map((value) => ({ value, options: { headers: { n: `${value}` } } }))),
@@ -20,7 +20,7 @@ async function settled({ cluster, client, run }, count, how) {
   const held = [];
   while (held.length < count) held.push(...(await run(queue.receive({ max: count, wait: '10s' }))));
   await run(held.map((job) => job[how]()));
-  await cluster.run(3000);
+  await cluster.run(waitMs);
   return { queue, sent };
 }
 
@@ -214,5 +214,26 @@ it.each(['redrive', 'replay', 'kick'])('counts each of 400 calls of %s that are 
     await cluster.run(15_000);
     expect(await counts()).toEqual(steps.map(() => 1));
     expect(await drain(queue)).toHaveLength(400);
+  }),
+);
+
+it.each(['redrive', 'replay', 'kick'])('finds every job with a %s at a leader that has committed nothing yet', (call) =>
+  withClient({ nodes: 3 }, async (story) => {
+    const { cluster, run } = story;
+    await settled(story, 5, { redrive: 'reject', replay: 'ack', kick: 'bury' }[call], 200);
+    const topic = call === 'redrive' ? 'q.dlq' : 'q';
+    for (const number of cluster.numbers()) cluster.kill(number);
+    for (const number of cluster.numbers()) cluster.start(number);
+    const leading = () => cluster.numbers().find((number) => cluster.replica(number, topic, 0)?.leading);
+    for (const from of cluster.numbers())
+      for (const to of cluster.numbers())
+        cluster.world.network.setLatency(cluster.machine(from), cluster.machine(to), { least: 100, tail: 0 });
+    await cluster.until(leading, 60_000, 'a node leads');
+    const { internal } = cluster.node(leading()).node.operations;
+    const name = call === 'kick' ? 'kickStep' : call;
+    const options = { max: 1000, ...(call === 'kick' && { state: 'buried' }) };
+    let step = await run(internal.run(name, { topic }, options));
+    if (call !== 'redrive') step = await run(internal.run(name, { topic }, { ...options, cursor: step.value.cursor }));
+    expect(step).toMatchObject({ value: { [{ redrive: 'redriven', replay: 'replayed', kick: 'count' }[call]]: 5 } });
   }),
 );
