@@ -70,7 +70,7 @@ export async function prepare(options: RestoreOptions): Promise<Prepared> {
       : { ...options.manifest, partitions: [], omitted: [], excludedTopics: [] };
   const whole = await readImage(options, manifest);
   const image = withoutTopics(whole, manifest.excludedTopics ?? []);
-  const target = await describeTarget(client, image);
+  const target = await describeTarget(client, image, options.only === undefined ? image.featureLevel : undefined);
   const plan = planRestore({
     manifest,
     image,
@@ -178,8 +178,8 @@ async function scan(
     );
 }
 
-async function describeTarget(client: KafkaClient, image: MetadataImage): Promise<Target> {
-  const { clusterId, nextProducerId, directories, ...cluster } = await readTargetCluster(client);
+async function describeTarget(client: KafkaClient, image: MetadataImage, recordsLevel?: number): Promise<Target> {
+  const { clusterId, nextProducerId, directories, ...cluster } = await readTargetCluster(client, recordsLevel);
   const { metadataEnd } = cluster;
   // A new cluster may have been given the old one's id.
   const hasSameId = clusterId === image.clusterId;

@@ -11,17 +11,27 @@ import type { MetadataResult } from './requests.ts';
 export type TargetCluster = Omit<Target, 'sameCluster' | 'mayHaveUsedIds'> &
   Pick<MetadataResult, 'nextProducerId' | 'directories'> & { readonly clusterId: string | null };
 
-/** A cluster below the floor may drop the fields that it does not know, instead of refusing them. */
-async function requireFloor(client: KafkaClient): Promise<void> {
+/**
+ * A cluster below the floor may drop the fields that it does not know, instead of refusing them. And a node of an older release stops
+ * at a queue's record that it cannot read.
+ */
+async function requireLevel(client: KafkaClient, recordsLevel: number): Promise<void> {
   const request = { clientSoftwareName: 'flotilla', clientSoftwareVersion: THIS_SOFTWARE.version };
   const { finalizedFeatures } = await client.retry(() => client.any(API_TABLE.apiVersions.schema, request));
-  if (finalizedFeatures.some(({ name, maxVersionLevel }) => name === FEATURE_NAME && maxVersionLevel >= FLOOR_LEVEL))
-    return;
-  throw new BackupError('refused', `the target cluster is below feature level ${FLOOR_LEVEL}`, 'upgrade it first');
+  const level = finalizedFeatures.find(({ name }) => name === FEATURE_NAME)?.maxVersionLevel ?? 0;
+  if (level < FLOOR_LEVEL)
+    throw new BackupError('refused', `the target cluster is below feature level ${FLOOR_LEVEL}`, 'upgrade it first');
+  if (level < recordsLevel)
+    throw new BackupError(
+      'refused',
+      `the target cluster is below feature level ${recordsLevel}, at which the backup was taken`,
+      'upgrade it first',
+    );
 }
 
-export async function readTargetCluster(client: KafkaClient): Promise<TargetCluster> {
-  await requireFloor(client);
+/** @param recordsLevel the feature level of the cluster whose records are restored */
+export async function readTargetCluster(client: KafkaClient, recordsLevel = FLOOR_LEVEL): Promise<TargetCluster> {
+  await requireLevel(client, recordsLevel);
   const { metadataEnd, nextProducerId, settings, directories } = await sendMetadata(client, [], { validateOnly: true });
   await client.refresh([]);
   const importing = await importingTopics(client);

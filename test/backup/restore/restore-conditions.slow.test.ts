@@ -5,7 +5,7 @@ import { blobsOf } from '../../../src/backup/index.ts';
 import { blobKey } from '../../../src/backup/repository.ts';
 import { sendMetadata } from '../../../src/backup/restore/requests.ts';
 import { GroupAdmin, KafkaClient, Producer } from '../../../src/client/index.ts';
-import { FEATURE_NAME, FLOOR_LEVEL } from '../../../src/platform/feature-level/index.ts';
+import { FEATURE_NAME, FLOOR_LEVEL, THIS_SOFTWARE } from '../../../src/platform/feature-level/index.ts';
 import { acl } from '../../security/sasl-cluster.ts';
 import { CLUSTER, leaveOut, on, settle } from '../../cluster/controller/autopilot/autopilot-rig.ts';
 import { Backup, clientOf, committedRecords, offsetsOf } from '../../rigs/restore-rig.ts';
@@ -225,4 +225,18 @@ it('refuses a target below the floor before it writes', () =>
     onTestFinished(() => spy.mockRestore());
     await expect(backup.restore(target)).rejects.toThrow(`below feature level ${FLOOR_LEVEL}`);
     expect(topicsOf(target)).toEqual([]);
+  }));
+
+it('refuses the records of a higher feature level, but takes its definitions', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await write(stage, 't', 'a');
+    const backup = await Backup.of(stage);
+    const target = await backup.replacement({ settings: [`feature.level.initial=${FLOOR_LEVEL}`] });
+    const refusal = `below feature level ${THIS_SOFTWARE.maxLevel}`;
+    await expect(backup.restore(target)).rejects.toThrow(refusal);
+    await expect(backup.restore(target, { topics: ['t'] })).rejects.toThrow(refusal);
+    expect(topicsOf(target)).toEqual([]);
+    await backup.restore(target, { only: ['definitions'] });
+    expect(topicsOf(target)).toEqual(['t']);
   }));
