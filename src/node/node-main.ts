@@ -33,7 +33,6 @@ import {
   keepHeapRoom,
   NodeHttp,
   openFileLimit,
-  optimizeEarly,
   processHeap,
   loadHttp2,
   loadTls,
@@ -270,10 +269,7 @@ function afterStart(config: NodeConfig, real: RealPorts): void {
   clock.setTimer(
     AFTER_START,
     () =>
-      void real.log.load().then(() => {
-        keepHeapRoom(memoryBudget(config, host), real.network, clock, processHeap(log));
-        optimizeEarly(real.network, clock);
-      }),
+      void real.log.load().then(() => keepHeapRoom(memoryBudget(config, host), real.network, clock, processHeap(log))),
   );
 }
 

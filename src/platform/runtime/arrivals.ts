@@ -1,9 +1,6 @@
 /** Tells how fast bytes come in from the network, without a timer. */
 import type { Clock } from '../ports/index.ts';
 
-/** A node has traffic when this much arrives in a second. Heartbeats bring less than a tenth of it. */
-export const TRAFFIC_BYTES = 16 << 10;
-
 export interface Arrivals {
   afterReceiving(bytes: number, arrived: () => void): void;
 }

@@ -5,10 +5,12 @@
  * live object, and with them the compiled code of most hot functions. V8's memory reducer would start one eight seconds into any pause.
  */
 import type { Clock } from '../ports/index.ts';
-import { TRAFFIC_BYTES, watchRate } from './arrivals.ts';
+import { watchRate } from './arrivals.ts';
 import type { Arrivals } from './arrivals.ts';
 import { startCollection } from './heap-watch.ts';
 
+/** A node has traffic when this much arrives in a second. Heartbeats bring less than a tenth of it. */
+const TRAFFIC_BYTES = 16 << 10;
 /** A node that has had no traffic yet has no compiled code to lose. */
 const IDLE_AFTER_MS = { start: 20_000, traffic: 180_000 };
 const CROWDED_INTERVAL_MS = 60_000;

@@ -1,5 +1,4 @@
 /** The real ports' face: for `src/node/real-ports.ts`, the command line and their tests, nobody else. */
-export { optimizeEarly } from './early-optimization.ts';
 export { watchDescriptors } from './descriptor-watch.ts';
 export { isFree } from './free-ports.ts';
 export { freePorts, reservePorts } from './port-reservation.ts';
