@@ -19,6 +19,9 @@ export function storedMessage(partition: number, { offset, timestamp, key, value
 }
 
 export async function readRange(partition: Partition, options: ReadOptions): Promise<Result<RecordRange>> {
+  // A new leader's high watermark may be behind what was committed.
+  const latest = partition.latest();
+  if (typeof latest !== 'number' && options.from >= partition.highWatermark) return errorOfRefusal(latest);
   const from = Math.max(partition.firstOffset, Math.min(options.from, partition.highWatermark));
   let room = Math.min(options.bytesMax ?? 1 << 20, RESPONSE_BYTES_MAX);
   const view = { term: null, lastFetchedTerm: null, isolation: 'committed' } as const;

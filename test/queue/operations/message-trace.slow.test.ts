@@ -64,6 +64,27 @@ it('the next leader finds the messages of segments that were deleted as soon as 
   });
 });
 
+it('a leader that has committed nothing yet finds a finished message with its body', async () => {
+  await tell({}, async (stage) => {
+    const [rig, jobs, { cluster }] = [new Rig(stage), { topic: 'jobs' }, stage];
+    await rig.queue('jobs', { 'queue.trace': 'true' });
+    await rig.ok(rig.send('jobs', 'first', { key: 'a' }));
+    const [delivery] = await rig.ok(rig.queues.receive(jobs, { max: 1, waitMs: 1000 }));
+    await rig.ok(rig.queues.settle(jobs, delivery, { kind: 'ack' }));
+    await cluster.run(300);
+    for (const number of cluster.numbers()) cluster.kill(number);
+    for (const number of cluster.numbers()) void cluster.start(number);
+    for (const from of cluster.numbers())
+      for (const to of cluster.numbers())
+        cluster.world.network.setLatency(cluster.machine(from), cluster.machine(to), { least: 100, tail: 0 });
+    const leading = () => cluster.numbers().find((number) => cluster.replica(number, 'jobs', 0)?.leading);
+    await cluster.until(leading, 60_000, 'a node leads');
+    const { internal } = cluster.node(leading()).node.operations;
+    const found = await rig.ok(internal.run('find', jobs, { key: Buffer.from('a'), max: 9 }));
+    expect(found.map(({ message }) => text(message?.value ?? null))).toEqual(['first']);
+  });
+});
+
 it('the store keeps the newest entries within its limit, across a restart', async () => {
   const world = new World({ seed: 1 });
   const { clock, log, disk, keyValues } = world.machine('node').ports();
