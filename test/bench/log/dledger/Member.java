@@ -54,8 +54,8 @@ public class Member {
 
   public static void main(String[] args) throws Exception {
     var config = new DLedgerConfig().group("bench").selfId(args[0]).peers(args[1]).storeBaseDir(args[2]);
-    config.setEnableBatchAppend(true);
-    config.setMaxBatchAppendSize(256 * 1024);
+    config.setEnableBatchPush(true);
+    config.setMaxBatchPushSize(256 * 1024);
     // The default limits each follower to 20 MB/s once it lags.
     config.setPeerPushQuota(Integer.MAX_VALUE);
     config.setMaxWaitAckTimeMs(30_000);
